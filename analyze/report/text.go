@@ -132,6 +132,10 @@ func AddUndecidedReasons(p *page.Page, r *analyze.Result) {
 // MeanwhileLabel introduces what must not be done until a repair is complete.
 const MeanwhileLabel = "Meanwhile:"
 
+// ProhibitionPointer replaces the block "Meanwhile" in output that users see many times while they
+// maintain fixtures. It is followed by a line with the command "check --steps" for the capture.
+const ProhibitionPointer = "Before you change the cluster, see the repair and what not to do:"
+
 // AddMeanwhile adds the sentences that say what must not be done, unless there are none.
 func AddMeanwhile(p *page.Page, sentences string) {
 	if sentences != "" {

@@ -105,21 +105,21 @@ func (s *Search) capturesOfSameCluster(
 // leaves the choice to the user, because the copy replaces a baseline.
 func (s *Search) adviseOnBaseline(name string, captures []string) string {
 	current := golden.Store{Dir: s.Store.Dir}.BaselineName(captures[0]) // it may just have been written
-	target, others := wording.ShellQuotePath(s.Store.Path(current)), ""
+	target, others := s.DisplayPath(current), ""
 	if len(captures) > 1 {
 		target, others = "ITS-GOLDEN-FILE", " (or of "+wording.Count(len(captures)-1, "more capture")+")"
 	}
 	return fmt.Sprintf("%v is never pruned:\nit may be the baseline of %v%s.\n"+
-		"If %s was renamed, replace its golden file like this, and check again:\n  cp %s %s\n"+
+		"If %s was renamed, replace its golden file like this, and check again:\n  %s\n"+
 		"Then, or if nothing was renamed, delete the old file by hand:\n  %s",
 		s.displayFile(name), text.Untrusted(captures[0]), others,
-		wording.Plural(len(captures), "that capture", "one of them"), wording.ShellQuotePath(s.Store.Path(name)), target,
+		wording.Plural(len(captures), "that capture", "one of them"), s.formatTransfer("cp", name, target),
 		s.RemoveCommand(name))
 }
 
 // RemoveCommand returns the shell command that deletes the named golden files.
 func (s *Search) RemoveCommand(names ...string) string {
-	return "rm " + strings.Join(lists.Map(lists.Map(names, s.Store.Path), wording.ShellQuotePath), " ")
+	return "rm " + strings.Join(lists.Map(lists.Map(names, s.DisplayPath), wording.ShellQuotePath), " ")
 }
 
 // Prune deletes the obsolete files, and those of dated captures that a later capture of the run

@@ -102,10 +102,20 @@ func (n *newProblems) render(problem *analyze.Problem, dir string) string {
 // findingsHeading introduces the problems of new reports that have not been accepted.
 const findingsHeading = "Findings without a golden file"
 
+// acceptedHeading introduces the problems of new reports that were written.
+const acceptedHeading = "Once accepted, these findings do not fail golden check:"
+
+// withoutProhibitions returns a copy of n that prints only the problems.
+func (n *newProblems) withoutProhibitions() *newProblems {
+	problems := *n
+	problems.entries = lists.Filter(n.entries, func(entry *newProblem) bool { return entry.severity >= lint.Warning })
+	return &problems
+}
+
 // formatAccepted is like format, for reports that were written. It adds where to find the repair.
 func (n *newProblems) formatAccepted() string {
 	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
-	section := n.format("Once accepted, these findings do not fail golden check:")
+	section := n.format(acceptedHeading)
 	return wording.If(section != "", section+n.style.Render(pointer))
 }
 

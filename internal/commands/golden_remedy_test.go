@@ -255,7 +255,6 @@ func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
 	for name, lost := range map[string]lostBaseline{
 		"both captures exist":             {steps: both + "new ../run/x7", check: "../run/x7"},
 		"both captures are gone":          {steps: both + "rm a; new a/eu"},
-		"only the incident is gone":       {steps: both + "rm a/incident; new a/eu"},
 		"the incident has the same name":  {steps: both + "rm a; new b/incident"},
 		"the incident has the later date": {steps: "old a/prod; new a/incident-2026-12-01; accept; rm a; new a/eu"},
 	} {
@@ -266,6 +265,51 @@ func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
 			assertMentions(t, output, "has several:", "\ngoldens/a/prod.golden.json\n", ".golden.json (accepts errors", "is a guess")
 			w.runShell(strings.Join(remedyIn(output), " && "))
 			assertMentions(t, w.runLinter(check...), "Cluster changes", "nodeset-removed-node")
+		})
+	}
+}
+
+// In each row, the fixtures "old" and "new" are of one cluster, and only "new" has an error.
+func TestGoldenCheck_AdviceForAddedAndRenamedFixtures(t *testing.T) {
+	const both = "old a/prod; new a/incident; accept; "
+	for name, lost := range map[string]lostBaseline{
+		"renamed":                 {both + "rm a/incident; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
+		"renamed and named alone": {both + "rm a/incident; new a/eu", "a/eu", "mv goldens/a/incident goldens/a/eu"},
+		"two renamed": {
+			both + "rm a; new a/1; old a/2", "", "mv goldens/a/incident goldens/a/1; mv goldens/a/prod goldens/a/2",
+		},
+		"folder renamed": {
+			both + "rm a; old b/prod; new b/incident", "",
+			"mkdir -p goldens/b; mv goldens/a/incident goldens/b/incident; mv goldens/a/prod goldens/b/prod",
+		},
+		"folder renamed, and one fixture has gained the error": {
+			both + "rm a; new b/prod; new b/incident", "",
+			"mkdir -p goldens/b; mv goldens/a/incident goldens/b/incident; mv goldens/a/prod goldens/b/prod",
+		},
+		"one renamed and one added": {
+			both + "rm a/incident; old a/1; new a/2", "", "mv goldens/a/incident goldens/a/2",
+		},
+		"added":                 {both + "new a/eu", "", ""},
+		"added and named alone": {both + "new a/eu", "a/eu", "cp goldens/a/prod goldens/a/eu"},
+		"added, and only one other fixture is checked": {
+			both + "new a/eu", "a/eu a/prod", "cp goldens/a/prod goldens/a/eu",
+		},
+		"added beside a damaged fixture": {
+			both + "write a/prod/nodes_config.json {; new a/eu", "", "cp goldens/a/prod goldens/a/eu",
+		},
+		"another cluster has taken the old name": {
+			"old a/prod; accept; other a/prod; new a/eu", "", "cp goldens/a/prod goldens/a/eu",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			output := lost.prepare(t, true).runLinter(strings.Fields("golden check " + lost.check)...)
+			got := strings.ReplaceAll(strings.Join(remedyIn(output), "; "), ".golden.json", "")
+			if got != lost.remedy {
+				t.Errorf("the remedy is %q, want %q:\n%s", got, lost.remedy, output)
+			}
+			if got, want := acceptingCommand.MatchString(output), lost.remedy == ""; got != want {
+				t.Errorf("golden check suggests accepting = %t, want %t:\n%s", got, want, output)
+			}
 		})
 	}
 }
@@ -318,7 +362,7 @@ func TestGoldenAccept_PrunesOnlyFilesThatCannotBeTheBaseline(t *testing.T) {
 }
 
 func TestGoldenCheck_RemedyKeepsHintsForOtherCaptures(t *testing.T) {
-	w := lostBaseline{steps: "old a/prod; accept; redact; new a/prod; new a/eu"}.prepare(t, true)
-	assertMentions(t, w.runLinter("golden", "check"),
+	w := lostBaseline{steps: "old a/prod; old b/prod; accept; redact; new a/prod; new a/eu"}.prepare(t, true)
+	assertMentions(t, w.runLinter("golden", "check", "a"),
 		"\n  cp ", "Repair: restate-lint check --steps a/prod\n", "a/prod: the golden file is out of date", "!golden accept")
 }
