@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -83,6 +84,9 @@ func (c *checkout) goTest(flags ...string) (output string, passed bool) {
 	combined, err := child.CombinedOutput()
 	return string(combined), err == nil
 }
+
+// unwrap joins the lines of output, so that a phrase is found wherever it was wrapped.
+func unwrap(output string) string { return strings.Join(strings.Fields(output), " ") }
 
 // files returns the content of all files, by path.
 func (c *checkout) files() map[string]string {
@@ -165,7 +169,7 @@ func TestRun_RefusedUpdateChangesNoFile(t *testing.T) {
 				if passed {
 					t.Errorf("go test %v passes, want a failure", flags)
 				}
-				if !strings.Contains(output, test.wantReason) {
+				if !strings.Contains(unwrap(output), test.wantReason) {
 					t.Errorf("the output of go test %v lacks %q:\n%s", flags, test.wantReason, output)
 				}
 				if diff := cmp.Diff(before, c.files()); diff != "" {
@@ -203,17 +207,30 @@ func TestRun_FailureHasWhatTheCommandHas(t *testing.T) {
 		want   []string
 	}{
 		{"a new error", gainError, []string{
-			" captures/staging/bifrost_config.json:", "Repair: restate-lint check --steps captures/staging\n",
-			"run: go test -update",
+			" captures/staging/bifrost_config.json:", "what not to do:",
+			" restate-lint check --steps captures/staging\n", " go test restate-lint/golden/goldentest -update\n",
 		}},
 		{"a new error beside a renamed capture", func(c *checkout) {
 			gainError(c)
 			c.must(os.Rename(c.capture("prod"), c.capture("eu")))
 			c.env = []string{"GOLDIE_UPDATE=true"}
-		}, []string{" captures/staging/bifrost_config.json:", "no golden file was written or deleted"}},
+		}, []string{" captures/staging/bifrost_config.json:", "No golden file was written or deleted"}},
 		{"a new fixture of a known cluster", addFixture, []string{
-			"cp goldens", "If it is a new capture, accept it", " captures/new/bifrost_config.json:", "run: go test -update",
+			" captures/new/bifrost_config.json:", " -update\nFAIL\n",
 		}},
+		{"a package below the root of its module", func(c *checkout) {
+			gainError(c)
+			c.write(c.path("../go.mod"), "module example.com/clusters\n")
+			c.must(os.Rename(c.capture("prod"), c.capture("eu")))
+		}, []string{
+			" pkg/captures/staging/bifrost_config.json:", " restate-lint check --steps pkg/captures/staging\n",
+			" mv pkg/goldens/captures/prod.golden.json ",
+		}},
+		{"a deleted fixture of a known cluster", func(c *checkout) {
+			content, err := os.ReadFile(c.path("goldens/captures/prod.golden.json"))
+			c.must(err)
+			c.write(c.path("goldens/captures/old.golden.json"), string(content))
+		}, []string{"old.golden.json: the capture of this golden file", " rm goldens"}},
 		{"an edited nodeset", func(c *checkout) {
 			content, err := os.ReadFile(c.capture("staging/bifrost_config.json"))
 			c.must(err)
@@ -232,8 +249,16 @@ func TestRun_FailureHasWhatTheCommandHas(t *testing.T) {
 			if passed {
 				t.Error("go test passes, want a failure")
 			}
+			for line := range strings.SplitSeq(output, "\n") {
+				if utf8.RuneCountInString(line) > 80 {
+					t.Errorf("the line %q is wider than 80 columns", line)
+				}
+			}
+			if strings.Contains(output, "Meanwhile") {
+				t.Errorf("the output has the prohibitions, want only a pointer to them:\n%s", output)
+			}
 			for _, want := range test.want {
-				if !strings.Contains(output, want) {
+				if !strings.Contains(output, want) && !strings.Contains(unwrap(output), want) {
 					t.Errorf("the output lacks %q:\n%s", want, output)
 				}
 			}
