@@ -38,7 +38,7 @@ func (l *Lineages) Add(c *Comparison) (err error) {
 	if baseline.name == name.name || baseline.time.After(previous.time) {
 		return nil
 	}
-	c.fall = continuity.OlderDocuments
+	c.rolledBack = continuity.OlderDocuments
 	if !c.IsNewReport {
 		c.Difference, err = c.against(c.Accepted)
 		c.decideState()
