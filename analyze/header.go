@@ -84,6 +84,7 @@ func ListGaps(s *snapshots.Snapshot) []ListedGap {
 			Damaged:          gap.Damaged,
 			Cause:            gap.Cause,
 			Flaw:             gap.Flaw,
+			Pos:              gap.Located,
 			QuotesRestatectl: gap.QuotesRestatectl,
 		}
 	})

@@ -79,7 +79,7 @@ func TestListGaps_SortsByKindAndSource(t *testing.T) {
 		{Kind: "a", Source: "z", Damaged: true},
 		{Kind: "b", Source: "x", Null: true, Reason: "null"},
 	}
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(text.Position{})); diff != "" {
 		t.Errorf("ListGaps() mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -70,7 +70,7 @@ func (s *Snapshot) MayHaveNewerFormat(log *Log) bool {
 }
 
 // maxDefectGaps is the number of distinct defects of one document that get a gap of their own.
-const maxDefectGaps = 3
+const maxDefectGaps = 20
 
 // findDefects adds gaps for the defects of nodes_config and bifrost_config, so that no command
 // passes the capture.
@@ -82,13 +82,15 @@ func (s *Snapshot) findDefects() {
 		return
 	}
 	defects := s.invalidValues(s.Logs.Document, s.Anomalies)
+	var undecodable []defect
 	for log := range s.Logs.All() {
 		if !s.MayHaveNewerFormat(log) {
-			defects = append(defects, s.defectsOfLog(log)...)
+			certain, possible := s.defectsOfLog(log)
+			defects, undecodable = append(defects, certain...), append(undecodable, possible...)
 		}
 	}
 	s.addDefectGaps(documents.BifrostConfig, s.Logs.Document, defects)
-	s.addUndecodableLogsGap()
+	s.addUndecodableLogsGap(undecodable)
 }
 
 // invalidValues returns the defects of d among anomalies. A newer release may write what looks like
@@ -110,9 +112,9 @@ func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (de
 }
 
 // defectsOfLog returns the defects in the entry of log. Parameters that are not JSON at all do not
-// count, because they may have the format of a later release.
-func (s *Snapshot) defectsOfLog(log *Log) []defect {
-	defects := s.invalidValues(log.document, log.Anomalies)
+// count, because they may have the format of a later release. They are returned in undecodable.
+func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []defect) {
+	defects = s.invalidValues(log.document, log.Anomalies)
 	// The zero that stands for a wrong value violates invariants too, but is no second defect.
 	hasPlaceholders := worstFlaw(defects) == documents.WrongValue
 	if log != s.Logs.Get(log.ID) {
@@ -124,18 +126,21 @@ func (s *Snapshot) defectsOfLog(log *Log) []defect {
 			defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "has no segment", documents.BrokenChain})
 	}
 	for i := range log.Segments {
-		found := log.Validate(i)
-		if found.Reason == "" {
-			continue
+		var found Violations
+		if !hasPlaceholders {
+			found.checkPlaceInChain(log, i)
 		}
-		place := fmt.Sprintf("in a segment of log %d, ", log.ID)
-		if unread := log.defect(i); unread.Param != "" {
-			defects = append(defects, defect{found.FirstPos(i), place, found.Reason, flawOfValue(unread.IsAbridged)})
-		} else if unread.Reason == "" && !hasPlaceholders {
-			defects = append(defects, defect{found.FirstPos(i), place, found.Reason, documents.BrokenChain})
+		found.checkParams(log, i)
+		for _, v := range found.list {
+			mistake := defect{v.pos(i), fmt.Sprintf("in a segment of log %d, ", log.ID), v.reason, v.flaw}
+			if v.flaw != 0 {
+				defects = append(defects, mistake)
+			} else if log.Segments[i].Kind != UnknownKind || !hasPlaceholders { // or else an anomaly states it
+				undecodable = append(undecodable, mistake)
+			}
 		}
 	}
-	return defects
+	return defects, undecodable
 }
 
 // describe returns a clause that names an invalid value and its expected form.
@@ -155,14 +160,17 @@ func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, def
 	slices.SortStableFunc(defects, func(a, b defect) int { return cmp.Compare(a.pos.Offset, b.pos.Offset) })
 	var gaps []documents.Gap
 	groups, more := lists.GroupBy(defects, func(found defect) string { return found.reason }), len(defects)
+	template := documents.Gap{
+		Key: d.Key(), Kind: kind, Source: d.Source.Name,
+		Flaw: worstFlaw(defects), IsMalformed: true, Damaged: true, HasHint: !d.IsStoreValue,
+	}
+	s.addMistakes(template, defects)
 	for _, same := range groups[:min(len(groups), maxDefectGaps)] {
 		more -= len(same)
 		repeats := wording.If(len(same) > 1, " (and in "+wording.Count(len(same)-1, "more place")+")")
-		gaps = append(gaps, documents.Gap{
-			Key: d.Key(), Kind: kind, Source: d.Source.Name, Pos: new(same[0].pos),
-			Reason: same[0].place + same[0].reason + repeats,
-			Flaw:   worstFlaw(defects), IsMalformed: true, Damaged: true, HasHint: !d.IsStoreValue,
-		})
+		gap := template
+		gap.Pos, gap.Reason = new(same[0].pos), same[0].place+same[0].reason+repeats
+		gaps = append(gaps, gap)
 	}
 	last := &gaps[len(gaps)-1]
 	last.Reason += wording.If(more > 0, ". The document has "+wording.Count(more, "more defect"))
@@ -173,36 +181,32 @@ func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, def
 }
 
 // addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded, unless
-// another gap of the log metadata explains that.
-func (s *Snapshot) addUndecodableLogsGap() {
+// another gap of the log metadata explains that. malformed lists those of the segments that do not
+// come from a newer release, as far as the capture shows.
+func (s *Snapshot) addUndecodableLogsGap(malformed []defect) {
 	var ids []cluster.LogID
-	first := make([]documents.Gap, 1) // the first malformed segment, unless a newer release wrote it
 	for log := range s.Logs.All() {
 		if !log.isDecoded() {
 			ids = append(ids, log.ID)
-		}
-		if len(log.Defects) > 0 && first[0].Pos == nil && !s.MayHaveNewerFormat(log) {
-			found := log.Defects[0]
-			first[0] = documents.Gap{
-				Pos: new(log.ParamsPos(found.Segment)), Reason: found.Reason, Flaw: documents.WrongValue,
-			}
 		}
 	}
 	if len(ids) == 0 {
 		return
 	}
 	d := s.Logs.Document
+	logs := wording.NounWithIDs("log", slices.Compact(ids))
+	gap := documents.Gap{
+		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable, IsMalformed: true,
+		Reason: "segments of " + logs + " are malformed, or come from a later Restate release",
+	}
+	if len(malformed) > 0 {
+		gap.Flaw = documents.WrongValue
+		s.addMistakes(gap, malformed)
+	}
 	explains := func(gap documents.Gap) bool {
 		return gap.IsMalformed && gap.Kind == d.Kind && gap.Source == d.Source.Name
 	}
-	if slices.ContainsFunc(s.Gaps, explains) {
-		return
+	if !slices.ContainsFunc(s.Gaps, explains) {
+		s.Gaps = append(s.Gaps, gap)
 	}
-	documents.LocateGaps(first)
-	logs := wording.NounWithIDs("log", slices.Compact(ids))
-	s.Gaps = append(s.Gaps, documents.Gap{
-		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable, IsMalformed: true,
-		Reason:  "segments of " + logs + " are malformed, or come from a later Restate release",
-		Located: first[0].Located, Line: first[0].Line, Column: first[0].Column, Flaw: first[0].Flaw,
-	})
 }

@@ -15,3 +15,6 @@ const ReplacementHint = "To use the new export, move the old file out of the cap
 const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
 	"and `restatectl metadata get -k nodes_config`, " +
 	"or take a full capture on a node with `restate-lint capture | sh > NEW-CAPTURE`"
+
+// NewerReleaseHint tells the user what to do about a value that restate-lint does not know.
+const NewerReleaseHint = "If the cluster runs a newer Restate release, check the capture with a newer restate-lint."

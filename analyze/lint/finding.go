@@ -49,8 +49,9 @@ type Finding struct {
 	// IsSymptom marks an outage whose title does not give its cause. Unless another finding
 	// explains it, reports say that the cause is unknown.
 	IsSymptom bool
-	// DefectOf is the kind of document if the finding is about a value that makes it unreadable, and
-	// otherwise "". Where a report states the gap for that value, it need not list the finding.
+	// DefectOf is the kind of document if the finding is about a value in it that is unreadable,
+	// unknown or given twice, and otherwise "". A report that lists that value among the mistakes of
+	// an export need not list the finding.
 	DefectOf documents.Kind
 
 	// Rule is the id of the reporting rule.

@@ -156,14 +156,20 @@ func (p *ProblemList) formatPos(at *text.Position) string {
 // FormatPosIn is like FormatPos, and begins with dir, the directory of the capture, if options
 // allow that. dir is as in analyze.Result.Dir.
 func FormatPosIn(options page.Options, dir string, at *text.Position) string {
+	return FormatPos(new(PosIn(options, dir, *at)))
+}
+
+// PosIn returns at with dir before the name of its file, so that an editor can open the position.
+// It returns at unchanged if that is in no file, or if options forbid a path that leaves the
+// working directory.
+func PosIn(options page.Options, dir string, at text.Position) text.Position {
 	dir = path.Clean(dir)
 	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())
-	if !isInFile || dir == "." || !filepath.IsLocal(dir) && !options.IsReadLocally {
-		return FormatPos(at)
+	if isInFile && dir != "." && (filepath.IsLocal(dir) || options.IsReadLocally) {
+		// The name of a directory is as untrusted as that of a file.
+		at.File = text.Untrusted(strings.TrimSuffix(dir, "/")) + "/" + at.File
 	}
-	located := *at // the name of a directory is as untrusted as that of a file
-	located.File = text.Untrusted(strings.TrimSuffix(dir, "/")) + "/" + at.File
-	return FormatPos(&located)
+	return at
 }
 
 // OwnSteps returns the steps that are printed with problem, because the plan does not have them.

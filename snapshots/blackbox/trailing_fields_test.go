@@ -38,7 +38,7 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 		"version twice":       {ending: `,"version":2}`, wantDuplicateKeys: 1},
 		"logs twice":          {ending: `,"logs":[]}`, wantDuplicateKeys: 1},
 		"new field twice":     {ending: `,"new":1,"new":2}`, wantDuplicateKeys: 1},
-		"number as a key":     {ending: `,7:8}`, wantGaps: []string{"not a field name"}},
+		"number as a key":     {ending: `,7:8}`, wantGaps: []string{"expected a field name"}},
 		"key without a value": {ending: `,"new"}`, wantGaps: []string{"expected ':'"}},
 		"ends after a field":  {ending: `,"new":1`, wantGaps: []string{"truncated in the middle"}},
 		"ends after the logs": {ending: ``, wantGaps: []string{"truncated in the middle"}},

@@ -70,7 +70,7 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for file, test := range map[string]struct{ content, wantReason string }{
 		"package.json": {`{"name":"x"}`, documents.OtherFormatReason(false)},
-		"brace.json":   {"{7:8}", "line 1, column 2: not valid JSON: not a field name. Correct the JSON. Or " + snapshots.ExportHint},
+		"brace.json":   {"{7:8}", "line 1, column 2: not valid JSON: expected a field name in double quotes. Correct the JSON. Or " + snapshots.ExportHint},
 		"cut":          {`{"version":`, "truncated in the middle of a value" + exportHintOfRead},
 		"nodes_config.json": {
 			`null`,

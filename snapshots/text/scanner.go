@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	"github.com/tidwall/gjson"
 )
@@ -39,12 +40,26 @@ type SyntaxError struct {
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.Msg) }
 
+// syntaxPhrases rewrites the errors of encoding/json, which describe the state of its parser, so
+// that they say what was expected, as the errors of Scanner do.
+var syntaxPhrases = strings.NewReplacer(
+	"invalid character", "found",
+	"unexpected end of JSON input", "expected a closing bracket or quote",
+	" after object key:value pair", ", expected ',' or '}'",
+	" after object key", ", expected ':'",
+	" after array element", ", expected ',' or ']'",
+	" looking for beginning of object key string", ", expected "+wantFieldName,
+	" looking for beginning of value", ", expected a value",
+)
+
+const wantFieldName = "a field name in double quotes"
+
 // FindSyntaxError returns the first error in raw, a value at the given byte offset of its source
 // that Parse has rejected. That is a *SyntaxError, or ErrNotJSON if the place is unknown.
 func FindSyntaxError(raw []byte, offset int64) error {
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(raw, new(json.RawMessage))); ok {
 		at := max(syntax.Offset-1, 0) // the offset counts the offending byte
-		return &SyntaxError{offset + at, syntax.Error()}
+		return &SyntaxError{offset + at, syntaxPhrases.Replace(syntax.Error())}
 	}
 	return ErrNotJSON
 }
@@ -203,7 +218,7 @@ func (s *Scanner) EachField(read func(name string, offset int64) error) error {
 			return err
 		}
 		if raw[0] != '"' || !gjson.ValidBytes(raw) {
-			return &SyntaxError{offset, "not a field name"}
+			return &SyntaxError{offset, "expected " + wantFieldName}
 		}
 		name := gjson.ParseBytes(raw).Str
 		c, ok := s.Peek()
@@ -338,7 +353,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("found %q, expected a value", c)}
 			}
 			if closers[depth-1] != c {
-				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("unmatched %q", c)}
+				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("found %q, expected %q", c, closers[depth-1])}
 			}
 			depth--
 			i++

@@ -265,6 +265,16 @@ func (v Value) EmbeddedObject() *Object {
 	return o
 }
 
+// EmbeddedSyntaxError describes the first syntax error of the JSON object in the string v, and
+// returns its position in the source. problem is "" if v does not begin like an object, or is valid.
+func (v Value) EmbeddedSyntaxError() (pos Position, problem string) {
+	syntax, ok := errors.AsType[*SyntaxError](FindSyntaxError([]byte(v.Str), 0))
+	if !ok || !strings.HasPrefix(v.Str, "{") {
+		return pos, ""
+	}
+	return v.source.Pos(int64(v.Index+escapedOffset(v.Raw, int(syntax.Offset))), v.Pointer()), syntax.Msg
+}
+
 // CheckedBool decodes a boolean, and records an anomaly if v has another type.
 func (v Value) CheckedBool() bool {
 	if !v.IsBool() {

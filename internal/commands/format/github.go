@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
@@ -83,7 +84,7 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 		if n.severity == 0 {
 			all = append(all, githubLine{text: "capture " + message + "\n"})
 		} else {
-			annotate(n.severity, githubUrgencies[n.kind], text.Position{File: n.file}, n.kind.title(), message)
+			annotate(n.severity, githubUrgencies[n.kind], n.pos, n.kind.title(), message)
 		}
 	}
 	for _, problem := range report.VisibleProblems(options.Text, &result.Result) {
@@ -92,7 +93,11 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 		if problem.Outage {
 			urgency = outageUrgency
 		}
-		lines := []string{problem.Title + archivePosSuffix(result, cause)}
+		title := problem.Title
+		if lists.All(problem.Causes, result.RepeatsMistake) { // the others have annotations at their own positions
+			title = cause.Title
+		}
+		lines := []string{title + archivePosSuffix(result, cause)}
 		for _, detail := range report.FindingDetails(cause) {
 			lines = append(lines, detail[0]+": "+detail[1])
 		}

@@ -62,7 +62,7 @@ func gitlabIssues(_ Options, result *diagnosis.Result, notes []captureNote) (iss
 		if n.severity > 0 {
 			isUrgent := n.severity == lint.Error
 			severity := gitlabSeverity(n.severity, isUrgent)
-			add(string(n.kind), n.fingerprint, severity, text.Position{File: n.file}, n.text)
+			add(string(n.kind), n.fingerprint, severity, n.pos, n.text)
 		}
 	}
 	for _, problem := range result.Problems {

@@ -57,6 +57,9 @@ func newJUnitSuite(result *diagnosis.Result, notes []captureNote) junitSuite {
 		switch {
 		case note.kind == unreadableNote, note.kind == notCheckedNote:
 			test.Error = &junitProblem{note.kind.title(), note.text, junitText{note.text}}
+			if note.pos.Line > 0 { // JUnit has no field for a position
+				test.Error.Text = note.pos.String() + ": " + note.text
+			}
 		case note.kind == failedNote:
 			test.Failure = &junitProblem{note.kind.title(), note.text, junitText{note.text}}
 		case note.kind == ruleCrashNote, note.kind == undecidedNote:

@@ -1,6 +1,8 @@
 package format
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -41,7 +43,7 @@ type captureNote struct {
 	fingerprint, name string
 	// severity is 0 for a purely informational note.
 	severity lint.Severity
-	file     text.Untrusted // empty if the note concerns the whole capture
+	pos      text.Position // zero if the note concerns the whole capture
 	text     string
 }
 
@@ -81,13 +83,35 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 			})
 		}
 	}
-	notes = append(notes, gapNotes(result.Gaps)...)
+	gaps := result.Gaps
+	if len(result.Mistakes()) > 0 {
+		gaps = slices.DeleteFunc(slices.Clone(gaps), analyze.ListedGap.IsUnreadable)
+	}
+	notes = slices.Concat(notes, mistakeNotes(result), gapNotes(gaps))
 	for _, absent := range report.MissingDocuments(&result.Result) {
 		notes = append(notes, captureNote{
 			kind:        undecidedNote,
 			fingerprint: "undecided/" + absent.Document,
 			name:        absent.Document,
 			text:        "not checked, because " + absent.Document + " is missing: " + strings.Join(absent.Rules, ", "),
+		})
+	}
+	return notes
+}
+
+// mistakeNotes returns a note for each mistake in the exported files of result.
+func mistakeNotes(result *diagnosis.Result) (notes []captureNote) {
+	counts := make(map[string]int)
+	for _, m := range result.Mistakes() {
+		// A fingerprint has no position, so that it outlasts an edit of the lines above the mistake.
+		fingerprint := "gap/" + report.FormatGapSource(analyze.ListedGap{Kind: m.Key, Source: m.Pos.File})
+		if counts[fingerprint]++; counts[fingerprint] > 1 {
+			fingerprint += fmt.Sprintf("/%d", counts[fingerprint])
+		}
+		message := m.Text + wording.If(m.IsUnknownValue, ". A newer Restate release may have written it")
+		notes = append(notes, captureNote{
+			kind: unreadableNote, fingerprint: fingerprint, name: fingerprint, severity: lint.Error, pos: m.Pos,
+			text: message + wording.If(result.Archive != "", " (in "+m.Pos.String()+")"),
 		})
 	}
 	return notes
@@ -106,7 +130,7 @@ func gapNotes(gaps []analyze.ListedGap) (notes []captureNote) {
 		if gap.Source == "" || report.IsExpectedGap(gap) {
 			continue
 		}
-		note := captureNote{fingerprint: fingerprint, file: gap.Source}
+		note := captureNote{fingerprint: fingerprint, pos: cmp.Or(gap.Pos, text.Position{File: gap.Source})}
 		if gap.IsUnreadable() {
 			note.kind = unreadableNote
 			note.name = fingerprint
@@ -136,9 +160,11 @@ func outcomeNotes(result *diagnosis.Result) []captureNote {
 		}
 		kind = failedNote
 	}
-	return []captureNote{
-		{kind: kind, fingerprint: string(kind), name: "capture", severity: lint.Error, text: result.Outcome.Reason},
+	reason, cause := result.Outcome.Reason, result.Outcome.Cause
+	if len(result.Mistakes()) > 0 && (cause == outcome.Unreadable || cause == outcome.NotUnderstood) {
+		reason = result.DescribeUnreadableFiles() // the outcome quotes the first mistake, which has its own note
 	}
+	return []captureNote{{kind: kind, fingerprint: string(kind), name: "capture", severity: lint.Error, text: reason}}
 }
 
 // appendStep appends a remediation step to text as a new sentence. An empty step leaves text

@@ -150,7 +150,7 @@
 - run: check ../../../../snapshots/examples/removed-node/before
   edit: [{files: nodes_config.json, replace: 'fingerprint": \d+', with: 'fingerprint": "REDACTED"'}]
   exit: [3]
-  says: ['(?s)is damaged\.\s+nodes_config.json:3:26: .*get -k nodes_config.*If the new export.*Do not restart any node']
+  says: ['(?s)is damaged\.\s+\S*nodes_config.json:3:26: .*get -k nodes_config.*If the new export.*Do not restart any node']
   never: ['(?s)REDACTED.*REDACTED', 'The metadata is corrupt', 'No repair is known', 'at least \d', '(?i)could not be read']
   json:
     'captures.0.findings.#(severity=="error")#.rule': [metadata-corrupt]
@@ -170,15 +170,15 @@
 - run: check ../../../../snapshots/examples/removed-node/before
   edit: [{files: bifrost_config.json, replace: '"params": "', with: '"params": "v2:'}]
   exit: [3]
-  says: ['bifrost_config.json:\d+:\d+: "params" is', 'get -k bifrost_config', 'Do not restart any node',
-    'bifrost_config.json is unreadable at \d+:\d+\.']
-  never: ['corrupt', 'damaged']
+  says: ['bifrost_config.json:\d+:\d+: in a segment of log \d, "params" is', 'get -k bifrost_config',
+    'Do not restart any node']
+  never: ['corrupt', '(is|are) damaged']
 
 # A missing key says nothing about the store.
 - run: check ../../../../snapshots/examples/removed-node/before
   edit: [{files: bifrost_config.json, replace: '"version": \d+,', with: ''}]
   exit: [3]
-  says: ['(?s)is damaged\.\s+bifrost_config.json:1:1: .*help check.*get -k bifrost_config']
+  says: ['(?s)is damaged\.\s+\S*bifrost_config.json:1:1: .*help check.*get -k bifrost_config']
   never: ['corrupt', 'restart', '(?i)could not be read']
 
 # Each row has its nodeset, in a chain that is out of order or cut off. An unread open segment may name N4.
@@ -296,7 +296,7 @@
     - &intact {files: bifrost_config.json, replace: '1,2,3', with: '1,2'}
     - {files: nodes_config.json, replace: '"log-server"', with: '"log_server"'}
   exit: [3]
-  says: ['log_server', 'nodes_config.json has an unknown value at 4:64\.']
+  says: ['log_server', 'nodes_config.json:4:64: ']
   never: [OUTAGE]
   json:
     'captures.0.findings.#(severity=="error")#|#': 0
@@ -335,12 +335,12 @@
 - run: check ../../../../snapshots/examples/minimal
   edit: [{files: nodes_config.json, replace: '\[1, 1\]', with: '[1, 0]'}]
   exit: [3]
-  says: ['do not start, stop or restart any node', 'nodes_config.json is damaged at 3:53\.']
+  says: ['do not start, stop or restart any node', 'nodes_config.json:3:53: ']
   never: ['Meanwhile: Do not restart']
 - run: check ../../../../snapshots/examples/minimal
   edit: [{files: bifrost_config.json, replace: 'N1:1', with: 'N1'}]
   exit: [3]
-  says: ['do not start, stop or restart any node', 'bifrost_config.json is damaged at 3:37\.']
+  says: ['do not start, stop or restart any node', 'bifrost_config.json:3:37: ']
   never: ['Meanwhile: Do not restart']
 # Without an absent member there is no wider ban, so that on restarts stays.
 - run: check ../../../../snapshots/examples/minimal

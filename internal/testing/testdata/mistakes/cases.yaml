@@ -1,0 +1,50 @@
+# The export in shop was written by hand, with "replication": 2 in place of {"node": 2}. A nodeset also references the
+# unknown node N7. TestText_ReportOnMistakeFitsTerminal measures such reports on a terminal.
+- run: check shop
+  exit: [3]
+  says: ['shop/bifrost_config\.json:5:118', '\{"node":\s?2\}', 'N7', '(?i)do not start', 'metadata get -k bifrost_config']
+  never: ['--trim-log', '(?s)5:118.*5:118']
+- run: check --steps shop
+  exit: [3]
+  says: ['metadata get -k bifrost_config', 'SELECT \* FROM logs']
+
+# One run reports three mistakes in one string of parameters.
+- run: check ../../../../snapshots/examples/minimal
+  edit:
+    - {files: bifrost_config.json, replace: 'N1:1(.*)\{\\"node\\":2\}(.*)\[1,2,3\]', with: 'N1${1}2${2}[\"N1\",\"N3\"]'}
+  exit: [3]
+  says: ['json:3:37: in a segment of log 0, "sequencer"', 'json:3:60: in a segment of log 0, "replication"',
+    'json:3:74: in a segment of log 0, "nodeset"', 'N3 was removed']
+
+# A misspelled state is stated once, with the known states. It may also come from a newer release.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '(?s)read-write(.*read-write)', with: 'readwrite$1'}]
+  exit: [1]
+  says: ['nodes_config\.json:5:44: the storage state of N1 is "readwrite", expected one of provisioning, read-write',
+    'newer Restate release', 'newer restate-lint', 'metadata get -k nodes_config', 'do not start, stop or restart any node']
+  never: ['(?s)is "readwrite".*is "readwrite"', 'is damaged']
+  json:
+    'captures.0.findings.#(rule=="metadata-corrupt").severity': warning
+
+# The position does not depend on the rule that reports unknown values.
+- run: check --rule nodeset-* ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"http-ingress", "log-server"', with: '"http-ingress", "logserver"'}]
+  exit: [1]
+  says: ['nodes_config\.json:7:61: the role of N2 is "logserver"']
+
+# A missing quote is no truncation, although the rest of the file then reads like strings.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"name": "n1"', with: '"name": "n1'}]
+  exit: [3]
+  says: ['nodes_config\.json:3:31: not valid JSON', 'Correct the file']
+  never: ['truncated']
+
+# An additional role changes nothing that the check depends on, so it is only a warning.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit:
+    - files: nodes_config.json
+      replace: '(?s)"roles": \[.*?\]'
+      with: '"roles": ["admin", "worker", "log-server", "metadata-server", "http-ingress", "archiver"]'
+  exit: [0]
+  says: ['metadata-corrupt']
+  never: ['(?i)incomplete', 'Correct the file']

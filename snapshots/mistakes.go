@@ -1,0 +1,77 @@
+package snapshots
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// Mistakes lists what the author of the files has to correct, as a compiler would: one gap for each
+// mistake, sorted by file and position. It reads the files again to locate the mistakes.
+//
+// Mistakes differs from the unreadable entries of s.Gaps in three ways. Equal mistakes do not share
+// a gap. The unknown values and duplicate keys of nodes_config and bifrost_config are included, with
+// the flaw documents.Ambiguous. Errors that probably follow from an earlier one are left out.
+func (s *Snapshot) Mistakes() []documents.Gap {
+	mistakes := append(s.ambiguousValues(), s.defectGaps...)
+	documents.LocateGaps(mistakes)
+	listsSegments := slices.ContainsFunc(mistakes, func(gap documents.Gap) bool {
+		return gap.Kind == documents.BifrostConfig && gap.Cause == documents.Undecodable
+	})
+	lastLine := make(map[text.Untrusted]int64) // of the latest syntax error in each file
+	for _, gap := range s.Gaps {
+		isListed := gap.Flaw.IsDefect() || gap.Cause == documents.Undecodable && listsSegments
+		if !gap.IsUnreadable() || isListed {
+			continue
+		}
+		// One mistake, such as a comment, often causes several errors on its line. An error without a
+		// line, such as a missing list, usually follows from any earlier error.
+		if line, hasError := lastLine[gap.Source]; !hasError || gap.Located.Line > line {
+			lastLine[gap.Source] = gap.Located.Line
+			mistakes = append(mistakes, gap)
+		}
+	}
+	slices.SortStableFunc(mistakes, func(a, b documents.Gap) int {
+		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Located.Offset, b.Located.Offset))
+	})
+	return mistakes
+}
+
+// MaxMistakes limits each of the four lists from which Mistakes is built: the defects of the two
+// documents, the undecodable segments and the ambiguous values. LocateGaps can locate all of them.
+const MaxMistakes = documents.MaxGaps / 4
+
+// addMistakes records a copy of template for each of the defects, for Mistakes.
+func (s *Snapshot) addMistakes(template documents.Gap, defects []defect) {
+	for _, found := range defects[:min(len(defects), MaxMistakes)] {
+		template.Pos, template.Reason, template.Family = new(found.pos), found.place+found.reason, found.reason
+		s.defectGaps = append(s.defectGaps, template)
+	}
+}
+
+// ambiguousValues returns a gap for each duplicate key and each unknown value in nodes_config and
+// bifrost_config. An unknown value is no mistake if the capture shows a newer Restate release.
+func (s *Snapshot) ambiguousValues() (gaps []documents.Gap) {
+	anomalies := slices.Clone(s.Anomalies)
+	for log := range s.Logs.All() {
+		anomalies = append(anomalies, log.Anomalies...)
+	}
+	for _, a := range anomalies {
+		gap := documents.Gap{
+			Key: a.Document.Key(), Kind: a.Document.Kind, Source: a.Document.Source.Name, Pos: new(a.Pos),
+			Flaw: documents.Ambiguous, IsMalformed: true, Family: a.Value + a.Expected,
+		}
+		switch {
+		case !gap.Kind.HasNodesOrNodesets() || len(gaps) == MaxMistakes:
+		case a.Kind == text.DuplicateKey:
+			gap.Damaged, gap.Reason = true, "duplicate key "+a.Value+", expected each key once"
+			gaps = append(gaps, gap)
+		case a.Kind == text.UnknownValue && s.NewerRelease().IsZero():
+			gap.Cause, gap.Reason = documents.Undecodable, a.describe()
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
+}

@@ -1,0 +1,112 @@
+package snapshots
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"restate-lint/snapshots/documents"
+)
+
+// threeSegments is valid log metadata, with one segment on each of the lines 2, 3 and 4.
+const threeSegments = `{"version":1,"logs":[[0,{"chain":[
+[1,{"index":1,"kind":"replicated","params":"{\"loglet_id\":1,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],
+[5,{"index":2,"kind":"replicated","params":"{\"loglet_id\":2,\"sequencer\":\"N1:2\",\"replication\":{\"node\":2},\"nodeset\":[1,2]}"}],
+[9,{"index":3,"kind":"replicated","params":"{\"loglet_id\":3,\"sequencer\":\"N1:3\",\"replication\":{\"node\":3},\"nodeset\":[1,2,3]}"}]
+]}]]}`
+
+func TestMistakes_LocatesEachMistakeOnce(t *testing.T) {
+	for name, test := range map[string]struct {
+		edits []string // pairs of a text and its replacement
+		// want has, for each mistake, its line and the four characters at its position.
+		want []string
+	}{
+		"no mistake": {},
+		"three malformed parameters": {
+			[]string{"N1:2", "N1", `{\"node\":2}`, "2222", "[1,2]", "true"}, []string{`3 \"N1`, "3 2222", "3 true"},
+		},
+		"a wrong loglet id beside a malformed parameter": {
+			[]string{`id\":2`, `id\":7777`, "N1:2", "N1"}, []string{"3 7777", `3 \"N1`},
+		},
+		"a repeated member beside a malformed parameter": {
+			[]string{"N1:2", "N1", "[1,2]", "[2,2]"}, []string{`3 \"N1`, "3 [2,2"},
+		},
+		"a malformed loglet id is not also wrong": {[]string{`id\":2`, `id\":true`}, []string{"3 true"}},
+		"a malformed nodeset is not also empty":   {[]string{"[1,2]", "true"}, []string{"3 true"}},
+		"a malformed index is not also a wrong loglet id": {
+			[]string{`"index":1`, `"index":true`, "N1:1", "N1"}, []string{"2 true", `2 \"N1`},
+		},
+		"a malformed LSN hides no loglet id": {
+			[]string{"[5,", "[true,", `id\":3`, `id\":7777`}, []string{"3 true", "4 7777"},
+		},
+		"the same mistake twice":       {[]string{"N1:1", "N1", "N1:3", "N1"}, []string{`2 \"N1`, `4 \"N1`}},
+		"a syntax error in parameters": {[]string{`2,\"seq`, `2 \"seq`}, []string{`3 \"se`}},
+		"the same beside a defect":     {[]string{`2,\"seq`, `2 \"seq`, "N1:3", "N1"}, []string{`3 \"se`, `4 \"N1`}},
+		"syntax errors in two segments": {
+			[]string{`"index":1,`, `"index":1 `, `"index":3,`, `"index":3 `}, []string{`2 "kin`, `4 "kin`},
+		},
+		"a comment causes one error": {[]string{"[5,", "// second\n[5,"}, []string{"3 // s"}},
+		"a missing quote":            {[]string{`"index":2`, `"index:2`}, []string{"3 kind"}},
+		"an element that is no pair": {[]string{"\n[5,", "\ntrue,[5,"}, []string{"3 true"}},
+		"an unknown kind":            {[]string{`2,"kind":"replicated"`, `2,"kind":"tiered"`}, []string{`3 "tie`}},
+		"an unknown kind beside a syntax error": {
+			[]string{`"index":1,`, `"index":1 `, `2,"kind":"replicated"`, `2,"kind":"tiered"`}, []string{`2 "kin`, `3 "tie`},
+		},
+		"a duplicate key": {[]string{`"index":2,`, `"index":2,"index":2,`}, []string{`3 "ind`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			logs := strings.NewReplacer(test.edits...).Replace(threeSegments)
+			var got []string
+			for _, mistake := range snapshotOf(logs).Mistakes() {
+				at := mistake.Located
+				got = append(got, strconv.Itoa(int(at.Line))+" "+logs[at.Offset:at.Offset+4])
+			}
+			if diff := cmp.Diff(test.want, got); diff != "" {
+				t.Errorf("Mistakes() mismatch (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+// A truncated file needs a new export, so what follows the cut must not pass for a missing quote.
+func TestMistakes_TruncatedFileStaysTruncated(t *testing.T) {
+	cut := threeSegments[:strings.Index(threeSegments, "N1:2")]
+	for name, rest := range map[string]string{"blank lines": "\r\n\r\n", "zero bytes": "\x00\x00\x00"} {
+		t.Run(name, func(t *testing.T) {
+			if got := snapshotOf(cut + rest).Mistakes()[0].Flaw; got != documents.CutOff {
+				t.Errorf("the first mistake has the flaw %d, want CutOff", got)
+			}
+		})
+	}
+}
+
+// A segment that only lacks keys says nothing about the stored document, and forbids no restart.
+func TestIsAbridged_Decisions(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodeset string
+		want    bool
+	}{
+		"two keys are missing":                   {`\"members\":[1,2]`, true},
+		"a key is missing, and a value is wrong": {`\"nodeset\":true`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			logs := strings.NewReplacer(`\"sequencer\":\"N1:2\",`, "", `\"nodeset\":[1,2]`, test.nodeset).Replace(threeSegments)
+			if got := snapshotOf(logs).Logs.Get(0).IsAbridged(1); got != test.want {
+				t.Errorf("IsAbridged(1) = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestMistakes_OmitsUnknownValueOfNewerRelease(t *testing.T) {
+	for release, want := range map[string]int{"1.7.12": 1, "99.0.0": 0} {
+		t.Run(release, func(t *testing.T) {
+			s := snapshotOf(nodesJSON(`"binary_version":"`+release+`"`, storageJSON("paused")))
+			if got := len(s.Mistakes()); got != want {
+				t.Errorf("Mistakes() has %d entries, want %d", got, want)
+			}
+		})
+	}
+}
