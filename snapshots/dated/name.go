@@ -21,14 +21,21 @@ type Name struct {
 }
 
 // datePattern matches a date, with an optional time of day and time zone. An offset can follow the
-// hour, the minute or the second. Before the second, a minus sign can also be a separator, so only
-// the forms that `date` prints count as an offset there.
+// hour, the minute or the second. After the hour, it needs a colon.
 var datePattern = regexp.MustCompile(
 	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
-		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:(?P<zoneHour>[-+][01]\d):(?P<zoneMinute>00|30|45)|` +
-		`[-_.:]?(?P<minute>[0-5]\d)(?:(?P<zoneHour>[-+](?:0\d|1[0-4])):?(?P<zoneMinute>00|30|45)|` +
+		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:` + offsetWithColon + `|` +
+		`[-_.:]?(?P<minute>[0-5]\d)(?:` + offsetWithColon + `|` + offsetWithoutColon + `|` +
 		`[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
-		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?(?P<utc>Z)?)?`)
+		`(?:` + offsetWithColon + `|` + offsetWithoutColon + `)?)?)?(?P<utc>Z)?)?`)
+
+const (
+	offsetWithColon = `(?P<zone>[-+][01]\d:(?:00|30|45))`
+	// offsetWithoutColon must not match a commit hash or a build number, as in "-0341e7c" and "-1207".
+	// So it matches only a whole word and, after a minus sign, only the offset of an inhabited zone.
+	// The group "rest" is the character after that word, which is not a part of the date.
+	offsetWithoutColon = `(?P<zone>\+(?:0\d|1[0-4])(?:00|30|45)|-(?:0\d|1[01])00|-0[239]30)(?P<rest>[^[:alnum:]]|$)`
+)
 
 // Parse returns the series and the time of a capture name. A time without a zone is in UTC. Of
 // several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false if name
@@ -37,6 +44,13 @@ func Parse(name string) (parsed Name, ok bool) {
 	matches := datePattern.FindAllStringSubmatchIndex(name, -1)
 	if matches == nil {
 		return parsed, false
+	}
+	for _, bounds := range matches {
+		for group, groupName := range datePattern.SubexpNames() {
+			if groupName == "rest" && bounds[2*group] >= 0 {
+				bounds[1] = bounds[2*group]
+			}
+		}
 	}
 	field := func(group string) string {
 		for i, bounds := 0, matches[len(matches)-1]; i < len(bounds); i += 2 {
@@ -47,13 +61,11 @@ func Parse(name string) (parsed Name, ok bool) {
 		return ""
 	}
 	number := func(group string) int {
-		n, _ := strconv.Atoi("0" + strings.TrimLeft(field(group), "+-")) // an absent field is 0
+		n, _ := strconv.Atoi(strings.Replace(field(group), ":", "", 1)) // an absent field is 0
 		return n
 	}
-	offset := number("zoneHour")*3600 + number("zoneMinute")*60
-	if strings.HasPrefix(field("zoneHour"), "-") {
-		offset = -offset
-	}
+	zone := number("zone") // such as -330 for "-03:30"
+	offset := zone/100*3600 + zone%100*60
 	precision := 24 * time.Hour
 	switch {
 	case field("second") != "":
@@ -68,7 +80,7 @@ func Parse(name string) (parsed Name, ok bool) {
 		Time: time.Date(number("year"), time.Month(number("month")), number("day"),
 			number("hour"), number("minute"), number("second"), 0, time.FixedZone("", offset)),
 		Precision: precision,
-		HasZone:   field("zoneHour") != "" || field("utc") != "",
+		HasZone:   field("zone") != "" || field("utc") != "",
 	}, true
 }
 

@@ -39,6 +39,39 @@ func TestParse_ReadsTimeAndPrecision(t *testing.T) {
 	}
 }
 
+func TestParse_TellsOffsetsFromOtherSuffixes(t *testing.T) {
+	for suffix, want := range map[string]string{
+		"-0341e7c":     "12:00:00", // a commit hash
+		"-0500e7c":     "12:00:00",
+		"-0500123":     "12:00:00",
+		"-1207":        "12:00:00", // a build number
+		"-1200":        "12:00:00",
+		"-1030":        "12:00:00",
+		"+1207":        "12:00:00",
+		"-0500":        "17:00:00",
+		"-0500.tar.gz": "17:00:00",
+		"-0330/export": "15:30:00",
+		"-10:00":       "22:00:00",
+		"+0545_eu":     "06:15:00",
+	} {
+		name := "prod-20261230-120000" + suffix
+		t.Run(name, func(t *testing.T) {
+			got, _ := Parse(name)
+			if utc := got.Time.UTC().Format(time.TimeOnly); utc != want {
+				t.Errorf("Parse(%q).Time = %s UTC, want %s", name, utc, want)
+			}
+		})
+	}
+}
+
+func TestParse_OffsetDoesNotChangeTheSeries(t *testing.T) {
+	local, _ := Parse("prod-20261231T0529+0530_eu")
+	utc, _ := Parse("prod-20261231T0529Z_eu")
+	if local.Series != utc.Series {
+		t.Errorf("the names are in the series %q and %q, want one series", local.Series, utc.Series)
+	}
+}
+
 func TestParse_RejectsNameWithoutDate(t *testing.T) {
 	for _, name := range []string{"", "prod-1.8.1", "2026-13-01"} {
 		if got, ok := Parse(name); ok {
