@@ -21,7 +21,7 @@ type Log struct {
 	// host and container. It is empty if there are none.
 	Labels string
 	// Fingerprint distinguishes clusters with the same name. It is 0 if the log does not contain
-	// it.
+	// it. Of several, it is the last one: see [SplitByCluster].
 	Fingerprint cluster.Fingerprint
 	// Lines counts the parsed messages, known or not. Warnings counts those at level WARN or ERROR.
 	// Both are lower bounds if [Append] has joined copies that each have lines of their own.
