@@ -152,14 +152,15 @@ func (h *historian) windowOf(captures *step, change *statediff.Event) Window {
 		return captures.window()
 	}
 	var logged Window
+	seenAt := captures.after.taken.interval().end()
 	switch {
 	case key == string(documents.BifrostConfig):
 		const noPartition = 0 // all logs share the versions of one document
-		logged = exactly(h.logs.timeOfVersion(serverlog.LogReconfigured, noPartition, uint64(version)))
+		logged = exactly(h.logs.timeOfVersion(serverlog.LogReconfigured, noPartition, uint64(version), seenAt))
 	case factOf(change) == partitionLeader: // key is that of the epoch metadata of one partition
 		partition := cluster.PartitionID(change.Entities[0].ID)
 		if epoch := captures.after.Snapshot.Epoch(partition); epoch != nil {
-			logged = exactly(h.logs.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch)))
+			logged = exactly(h.logs.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch), seenAt))
 		}
 	}
 	return cmp.Or(logged, captures.window())
@@ -168,7 +169,13 @@ func (h *historian) windowOf(captures *step, change *statediff.Event) Window {
 // changesUpTo returns the events of the changes that now is the first to show. A full capture that
 // follows an export is also compared with the last full capture, for all that exports do not show.
 func (h *historian) changesUpTo(now *observation) []Event {
-	events := h.changesOf(h.step(h.previous, now))
+	isInLogMetadata := func(e *statediff.Event) bool { return documentOf(e) == string(documents.BifrostConfig) }
+	events := h.changesOf(h.step(h.previous, now).keeping(func(e *statediff.Event) bool {
+		return h.previous == h.previousLogs || !isInLogMetadata(e)
+	}))
+	if h.previous != h.previousLogs {
+		events = append(events, h.changesOf(h.step(h.previousLogs, now).keeping(isInLogMetadata))...)
+	}
 	if h.previous == nil || h.previous.state.HasLiveState() == now.state.HasLiveState() {
 		return events
 	}
@@ -187,11 +194,15 @@ func (h *historian) changesUpTo(now *observation) []Event {
 	for _, name := range []string{statediff.NewNodeReleaseFact, statediff.NewNodeLocationFact} {
 		isExported[fact{analyze.NodeEntity, name}] = isExported[nodeExistence]
 	}
-	live := *h.step(h.lastFullCapture(), now)
-	live.Difference = &statediff.Difference{Events: lists.Filter(live.Events, func(e statediff.Event) bool {
-		return !isExported[factOf(&e)] && documentOf(&e) != string(documents.BifrostConfig)
-	})}
-	return append(events, h.changesOf(&live)...)
+	isLive := func(e *statediff.Event) bool { return !isExported[factOf(e)] && !isInLogMetadata(e) }
+	return append(events, h.changesOf(h.step(h.lastFullCapture(), now).keeping(isLive))...)
+}
+
+// keeping returns a copy of s that has only the wanted events.
+func (s step) keeping(isWanted func(*statediff.Event) bool) *step {
+	events := lists.Filter(s.Events, func(e statediff.Event) bool { return isWanted(&e) })
+	s.Difference = &statediff.Difference{Events: events}
+	return &s
 }
 
 // changesOf returns an event for each change of a step, apart from continuous progress.

@@ -142,7 +142,7 @@ func (h *historian) comparedFindings(now *observation) []shownError {
 // Stale metadata cannot show that of data, and an export adds nothing to a full capture of the same
 // documents.
 func (h *historian) canReopen(now *observation, isAboutData bool) bool {
-	if now.isStale() {
+	if now.isStale() || now.lagsInLogs {
 		return !isAboutData && now.state.HasLiveState()
 	}
 	full := h.lastFullCapture()

@@ -113,8 +113,9 @@ type historian struct {
 	// latest is the last observation. Another capture with the content repeatable only prolongs it.
 	latest     *observation
 	repeatable *content
-	// previous is the observation from which the next changes count.
-	previous *observation
+	// previous is the observation from which the next changes count. For the changes of the log
+	// metadata, that is previousLogs, which differs only if previous.lagsInLogs.
+	previous, previousLogs *observation
 	// witnesses has the last checked observation for each kind of evidence, oldest first.
 	witnesses []*observation
 	// steps caches the steps to the observation that is being added.
@@ -128,6 +129,7 @@ type historian struct {
 	openLoss, openRisk *Incident               // see followRisks
 	storedVersions     map[string]versionRange // by metadata key
 	restartedIn        map[cluster.NodeID]int  // see recordRestarts
+	isRestoreTold      map[Time]bool           // by the time of a restore in logs; see dateByLogs
 	position           Time                    // the highest Event.position so far
 }
 
@@ -142,6 +144,7 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 		hasEnded:       make(map[string]bool),
 		storedVersions: make(map[string]versionRange),
 		restartedIn:    make(map[cluster.NodeID]int),
+		isRestoreTold:  make(map[Time]bool),
 		storedByNaming: make(map[naming]*Sample),
 	}
 	h.removedBy = make(map[cluster.NodeID]Time)
@@ -155,6 +158,11 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 	h.addSamples(samples)
 	for _, replacement := range replacements {
 		h.addDiscontinuity(replacement)
+	}
+	for _, r := range logs.restores {
+		if !h.isRestoreTold[r.at] {
+			h.addDiscontinuity(&discontinuity{when: exactly(r.at), logged: r.evidence})
+		}
 	}
 	h.finish()
 	return h.history
@@ -246,6 +254,9 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 	now := newObservation(checked.Result, sample.taken)
 	now.number = h.summary.Count
 	now.continuity = continuity
+	now.lagsInLogs = len(continuity.OlderDocuments) == 1 && continuity.Has(statediff.OlderByOverlap) &&
+		continuity.OlderDocuments[0].Kind == documents.BifrostConfig &&
+		h.previous != nil && now.state.Versions.Nodes > h.previous.state.Versions.Nodes
 	isRestore := continuity.Has(statediff.OlderInStore) || h.addRewind(now)
 	if isRestore {
 		h.forgetLostHistory(now)
@@ -284,7 +295,7 @@ func (h *historian) relate(sample *Sample) statediff.Continuity {
 	case continuity.Has(statediff.OlderInStore):
 		h.lastRestore = h.summary.Count
 		older.when = between(cmp.Or(h.lastStored, &Sample{}).taken, sample.taken)
-		h.addDiscontinuity(older)
+		h.addDiscontinuity(h.dateByLogs(older))
 	case continuity.Has(statediff.OlderInCache) && !wasStale:
 		h.addDiscontinuity(older)
 	}
@@ -359,6 +370,9 @@ func (h *historian) addObservation(now *observation) {
 	h.latest = now
 	if isBaseline {
 		h.previous = now
+	}
+	if isBaseline && !now.lagsInLogs {
+		h.previousLogs = now
 	}
 	h.keepAsWitness(now)
 	h.recordHealthyTime(now)
@@ -440,14 +454,16 @@ func (h *historian) addEvents(events ...Event) {
 	}
 }
 
-// A discontinuity is a place where a series goes on with older metadata, with rewound logs, or with
+// A discontinuity is a place where the input goes on with older metadata, with rewound logs, or with
 // another cluster.
 type discontinuity struct {
 	statediff.Continuity
-	capture string // the name of the first capture after it
+	capture string // the name of the first capture after it; empty if server logs show it first
 	when    Window
 	// rewound has the logs that went back although no version fell. Continuity is then zero.
 	rewound []cluster.LogID
+	// logged is restore.evidence if the server logs show a restore, and otherwise empty.
+	logged string
 	// undoes is set if the series returns to an earlier cluster. It is where that was replaced.
 	undoes *discontinuity
 }
@@ -456,13 +472,18 @@ type discontinuity struct {
 func (d *discontinuity) describe() string {
 	switch {
 	case d.undoes != nil:
-		return d.capture + ": This is the earlier cluster again. It lacks anything that was written to the other one"
+		return wording.JoinNonEmpty(": ", d.capture,
+			"This is the earlier cluster again. It lacks anything that was written to the other one")
 	case len(d.rewound) > 0:
 		return wording.NounWithIDs("log", d.rewound) + wording.Plural(len(d.rewound), " was", " were") +
 			" rewound, as after a restore"
 	case d.Has(statediff.OlderInStore):
 		falls := lists.Map(d.OlderDocuments, statediff.OlderDocument.String)
 		return strings.Join(falls, " and ") + ", as after a restore"
+	case d.logged != "":
+		return "the cluster went back to an earlier state, as after a restore (" + d.logged + ")"
+	case d.capture == "":
+		return "a node started in a different cluster, as on an empty volume (the cluster fingerprint differs)"
 	}
 	return d.capture + ": " + strings.TrimSuffix(strings.Join(d.Warnings(), " "), ".")
 }
@@ -473,9 +494,25 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 		kind = kindOtherCluster
 	}
 	h.addEvents(h.newChange(d.when, 0, kind, d.describe()))
-	if d.IsOtherCluster() || d.Has(statediff.OlderInStore) || len(d.rewound) > 0 {
+	if d.IsOtherCluster() || d.Has(statediff.OlderInStore) || d.isRewind() {
 		h.captured.discontinuities = append(h.captured.discontinuities, d)
 	}
+}
+
+// isRewind reports whether the cluster itself went back. A fallen version alone does not prove that,
+// because an export may be outdated.
+func (d *discontinuity) isRewind() bool { return len(d.rewound) > 0 || d.logged != "" }
+
+// dateByLogs gives d, a restore that captures show, the time and the evidence of the same restore in
+// the server logs, if they show it. That makes the two one incident. It returns d.
+func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
+	for _, r := range startingBetween(h.logs.restores, d.when.Earliest, d.when.interval().end()+second) {
+		if !h.isRestoreTold[r.at] {
+			h.isRestoreTold[r.at], d.when, d.logged = true, exactly(r.at), r.evidence
+			break
+		}
+	}
+	return d
 }
 
 // addRewind adds a discontinuity, and returns true, if now has rewound logs that no fallen version
@@ -486,7 +523,7 @@ func (h *historian) addRewind(now *observation) bool {
 	}
 	logs := statediff.RewoundLogs(h.previous.state, now.state)
 	if len(logs) > 0 {
-		h.addDiscontinuity(&discontinuity{when: pair{h.previous, now}.window(), rewound: logs})
+		h.addDiscontinuity(h.dateByLogs(&discontinuity{when: pair{h.previous, now}.window(), rewound: logs}))
 	}
 	return len(logs) > 0
 }

@@ -18,6 +18,11 @@ type observation struct {
 	number int
 	// continuity is its relation to the captures before it.
 	continuity statediff.Continuity
+	// lagsInLogs is true if the capture overlaps an earlier one in time, and has newer nodes but older
+	// log metadata. It is then current in everything but its logs. Ordering such captures by their
+	// nodes loses the least: a node passes through states that one capture alone may show, whereas a
+	// chain keeps its segments.
+	lagsInLogs bool
 }
 
 func newObservation(result *analyze.Result, taken Window) *observation {
@@ -38,11 +43,13 @@ func (o *observation) isChecked() bool { return o != nil && o.state.Unchecked ==
 
 // isStale reports whether the metadata is older than that of the store, which was not restored.
 func (o *observation) isStale() bool {
-	return o.continuity.IsOlder() && !o.continuity.Has(statediff.OlderInStore)
+	return o.continuity.IsOlder() && !o.continuity.Has(statediff.OlderInStore) && !o.lagsInLogs
 }
 
 // canEnd reports whether the observation can be evidence of any repair.
-func (o *observation) canEnd() bool { return o.isChecked() && !o.continuity.IsOlder() }
+func (o *observation) canEnd() bool {
+	return o.isChecked() && (!o.continuity.IsOlder() || o.lagsInLogs)
+}
 
 // showsLessThan reports whether o is an export, and other a full capture.
 func (o *observation) showsLessThan(other *observation) bool {

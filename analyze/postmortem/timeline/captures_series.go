@@ -77,6 +77,7 @@ type content struct {
 	recorded      Window // when the capture itself says that it was taken
 	nodesModified Time
 	nodes         []cluster.NodeID // the first two that are not removed
+	servers       []string         // see serverKeysOf
 	storeValues   [][]stores.Value // shared with the stores
 }
 
@@ -89,6 +90,7 @@ func NewSample(capture *evidence.Capture) *Sample {
 		versions:      versionsOf(capture.Snapshot),
 		recorded:      exactly(timeOf(capture.Origin.CapturedAt)),
 		nodesModified: nodesModifiedAt(capture.Snapshot),
+		servers:       serverKeysOf(capture.Snapshot),
 	}
 	contents.stamp.Name = strings.Clone(contents.stamp.Name) // the sample outlives the text of the capture
 	if contents.recorded.IsExact() {
@@ -321,10 +323,13 @@ func (s *Sample) hasOlderDocumentThan(other *Sample) bool {
 }
 
 // wasReadBefore reports whether two captures overlap in time, and the versions show that s is the
-// earlier one.
+// earlier one. A full capture reads its documents one after another, so each of the two can have one
+// older document. The nodes configuration then decides: see observation.lagsInLogs.
 func (s *Sample) wasReadBefore(other *Sample) bool {
+	ofOther := statediff.Relate(s.ownStamp(), other.ownStamp())
+	hasOnlyNewerLogs := ofOther.Has(statediff.OlderByOverlap) && s.stamp.Versions.Nodes < other.stamp.Versions.Nodes
 	return statediff.Relate(other.ownStamp(), s.ownStamp()).Has(statediff.OlderByOverlap) &&
-		!statediff.Relate(s.ownStamp(), other.ownStamp()).IsOlder()
+		(!ofOther.IsOlder() || hasOnlyNewerLogs)
 }
 
 // withoutLocalTimes returns samples, which are in order, without the times of the names that have no

@@ -3,6 +3,7 @@ package timeline
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
@@ -25,7 +26,17 @@ func storedSample(name string, nodes, logs cluster.Version) *Sample {
 	}).sample(name)
 }
 
+// fullSample returns a full capture that ran for ten seconds from noon.
+func fullSample(name string, nodes, logs cluster.Version) *Sample {
+	c := storedSample(name, nodes, logs).content
+	c.stamp.Began = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	c.stamp.Finished = c.stamp.Began.Add(10 * time.Second)
+	c.recorded = Window{timeOf(c.stamp.Began), timeOf(c.stamp.Finished)}
+	return c.sample(name)
+}
+
 func TestInOrder_Decisions(t *testing.T) {
+	const during = "export-20270101T120005Z"
 	const noon = "silent-20270101T120000Z"
 	modifiedLater := storedSample("b", 6, 9)
 	modifiedLater.nodesModified = storedSample("20270101T130000Z", 0, 0).taken.Latest
@@ -35,6 +46,8 @@ func TestInOrder_Decisions(t *testing.T) {
 		want      string // the first letters of the names
 	}{
 		{"cached", []*Sample{storedSample("b", 6, 9), cachedSample(noon, 5, 8), storedSample("a", 4, 8)}, "asb"},
+		{"an export during a capture has older nodes", []*Sample{fullSample("f", 6, 8), storedSample(during, 5, 9)}, "ef"},
+		{"an export during a capture has older logs", []*Sample{fullSample("f", 5, 9), storedSample(during, 6, 8)}, "fe"},
 		{"equal versions", []*Sample{cachedSample(noon, 5, 8), storedSample("a", 5, 8)}, "as"},
 		{"only the nodes", []*Sample{storedSample("b", 6, 9), cachedSample(noon, 5, 0), storedSample("a", 5, 8)}, "asb"},
 		{"only the logs", []*Sample{storedSample("b", 6, 9), cachedSample(noon, 0, 8), storedSample("a", 4, 7)}, "asb"},

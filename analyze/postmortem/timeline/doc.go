@@ -5,9 +5,9 @@
 // captures. Both call newTimeline in new.go, which is the place to start reading. It runs these
 // stages, each of which returns a value for the later ones. A file's prefix is its stage:
 //
-//  1. logs_*: indexLogs sorts the messages by time, kind, partition and node. After stage 4,
-//     collectEvents lists each [Event] of the logs, and collectDefects the ways in which the logs
-//     are incomplete.
+//  1. logs_*: indexLogs sorts the messages by time, kind, partition and node, and finds the
+//     restores that they show. After stage 4, collectEvents lists each [Event] of the logs, and
+//     collectDefects the ways in which the logs are incomplete.
 //  2. captures_*: readHistory checks the captures in order, compares neighbours with package
 //     statediff, and follows each error through an [ErrorPeriod] to its [Ending]. A capture shows
 //     only a state, so the time of a change is a [Window].
@@ -25,6 +25,9 @@
 //     all follow that list. incidents_merge.go reconciles the other facts of the two sources.
 //  6. report_*: conclude adds the effects of events, the caveats and the [Summary] with its
 //     headline.
+//
+// Before these stages, [NewPerCluster] groups the input by cluster, and replacements.go decides
+// which clusters have replaced each other.
 //
 // The other files have the [Timeline] and the types that the stages share. [Timeline.Select]
 // removes what is not selected, and runs conclude on the rest. If it selects partitions, it also

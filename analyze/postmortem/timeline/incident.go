@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -45,7 +46,7 @@ type Incident struct {
 	hasLastingCause bool
 	// precedesSelection is true if the incident was last seen before the selected time.
 	precedesSelection bool
-	// isRewind is true if rewound logs show a restore, although no version fell.
+	// isRewind is true if rewound logs or the server logs prove a restore.
 	isRewind bool
 }
 
@@ -90,7 +91,12 @@ func sortErrors(errors []*ErrorPeriod, incidents []*Incident) {
 const sameMoment = 10 * second
 
 // hasInputAfter reports whether a capture or a server log is newer than the last one that shows p.
+// The input of a cluster that may have replaced this one counts too: its servers no longer write to
+// the logs of this cluster, so the end of these logs does not show that p lasts.
 func (t *Timeline) hasInputAfter(p *Period) bool {
+	if p.Impact == ImpactOutage && p.LastSeen != 0 && t.succeededAt > p.LastSeen {
+		return true
+	}
 	if p.seen.Latest == 0 || t.captured.newest == 0 { // only the order of the captures is known
 		return p.lastCapture != 0 && p.lastCapture < t.Captures.Count
 	}
@@ -193,8 +199,8 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 		case d.undoes != nil:
 			incident.details = d.describe() + "."
 		case d.IsOtherCluster():
-			incident.Ending, incident.Ended = Ongoing, Window{}
-		case len(d.rewound) > 0:
+			incident.Ending, incident.Ended, incident.details = Ongoing, Window{}, statediff.RewindCaveat
+		case d.isRewind():
 			incident.Impact, incident.isRewind = ImpactOlderMetadata, true
 		default:
 			incident.Impact = ImpactOlderMetadata
@@ -222,6 +228,7 @@ const (
 	rankPossiblyLostData
 	rankOngoing
 	rankLastSeen
+	rankRewind      // a proven restore, which has probably lost writes
 	rankEndedHarm   // an outage or a risk
 	rankSeenEarlier // last seen before the selected time
 	rankEndedError
@@ -246,6 +253,8 @@ func (i *Incident) rank() rank {
 		return rankSeenEarlier
 	case i.Ending == Undecided && !mayBeFailover:
 		return rankLastSeen
+	case i.isRewind:
+		return rankRewind
 	case i.isBrief():
 		return rankBrief
 	case i.Impact == ImpactOutage, i.Impact == ImpactData:

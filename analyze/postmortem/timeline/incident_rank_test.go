@@ -39,6 +39,13 @@ func TestWorstFirst(t *testing.T) {
 	}
 }
 
+func TestWorstFirst_ProvenRestorePrecedesEndedOutage(t *testing.T) {
+	restore := &Incident{Period: Period{Impact: ImpactOlderMetadata, Ending: Resolved}, isRewind: true}
+	if got := worstFirst(restore, seenIn("outage", ImpactOutage, 1, 2, 10, 11)); got >= 0 {
+		t.Errorf("worstFirst(restore, outage) = %d, want a negative number", got)
+	}
+}
+
 func TestMarkRepeatedEvents_MarksWhatTheLogsShow(t *testing.T) {
 	for _, test := range []struct {
 		name string

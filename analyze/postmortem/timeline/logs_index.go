@@ -26,6 +26,8 @@ type logIndex struct {
 	registeredAt   map[nodeStart]Time
 	mayOmitLeaders bool // some server runs a release that may not log its leaders
 	unidentified   unidentifiedLogs
+	clockLeads     map[*serverlog.Process]Time // the ClockLead of the log of each process
+	restores       []restore                   // in order
 }
 
 // unidentifiedLogs describes the server logs whose node is not known.
@@ -83,6 +85,7 @@ func indexLogs(logs []*serverlog.Log) *logIndex {
 		byKind:       make(messagesByKind),
 		byPartition:  make(map[uint32][]message),
 		sealsByLog:   make(map[uint32][]message),
+		clockLeads:   make(map[*serverlog.Process]Time),
 		registeredAt: make(map[nodeStart]Time),
 	}
 	for _, log := range logs {
@@ -118,6 +121,7 @@ func indexLogs(logs []*serverlog.Log) *logIndex {
 		slices.SortFunc(node.processes, compareStartTimes)
 		node.holders = node.findHolders()
 	}
+	ix.restores = ix.findRestores()
 	return ix
 }
 
@@ -131,6 +135,7 @@ func (ix *logIndex) addLog(log *serverlog.Log) {
 		}
 	}
 	for _, p := range log.Processes {
+		ix.clockLeads[p] = log.ClockLead
 		if p.LastTime < ix.droppedBefore {
 			continue
 		}
@@ -235,9 +240,10 @@ func (n *nodeLog) startedOtherGeneration(at Time, generation uint32) bool {
 
 // timeOfVersion returns the time of the last message of the given kind that names number as a logs
 // metadata version or as the epoch of partition id, or 0 if there is none. Messages with a reason
-// are skipped, because they name the previous version.
-func (ix *logIndex) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
-	for _, m := range slices.Backward(ix.byKind[kind]) {
+// are skipped, because they name the previous version. So are those after a restore that follows
+// seenAt, the time of the capture with that number, because a restore repeats the numbers.
+func (ix *logIndex) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64, seenAt Time) Time {
+	for _, m := range slices.Backward(startingBetween(ix.byKind[kind], 0, ix.nextRestore(seenAt))) {
 		isOtherPartition := kind == serverlog.BecameLeader && m.ID != uint32(id)
 		if m.Number == number && m.Reason == "" && !isOtherPartition {
 			return m.Time

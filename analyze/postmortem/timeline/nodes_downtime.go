@@ -413,7 +413,7 @@ func (ns *nodeStates) handlePeerDead(died message, observer, peer *nodeHistory) 
 	if peer.ID == 0 || isAlreadyDown {
 		return
 	}
-	returns := firstMessagesBetween(peer.peerMessages[serverlog.PeerAlive], died.Time, endOfTime)
+	returns := firstMessagesBetween(peer.peerMessages[serverlog.PeerAlive], died.Time, ns.logs.nextRestore(died.Time))
 	cause := ns.classifyDeath(died, observer, peer, returns)
 	if cause == "" {
 		return

@@ -38,7 +38,8 @@ func (l leadership) isOwnStop(m message) bool {
 }
 
 // loggedLeaderships returns the leaderships that the messages name explicitly, one per epoch, in
-// epoch order. The line of the leader itself dates a leadership, if the logs have that line.
+// epoch order. The line of the leader itself dates a leadership, if the logs have that line. No
+// restore may lie between the messages.
 func (pa *partitionAnalyzer) loggedLeaderships(messages []message) (leaderships []leadership) {
 	rivals := make(map[uint64]uint64) // by the epoch of the winner
 	for _, entry := range messages {
@@ -255,10 +256,10 @@ type election struct {
 }
 
 // electionsIn returns the elections in the messages of a partition, in the order of their epochs.
+// No restore may lie between the messages.
 func electionsIn(messages []message) []election {
 	messages = lists.Filter(messages, func(m message) bool {
-		return m.Number != 0 && (m.Kind == serverlog.BecomingLeader || m.Kind == serverlog.BecameLeader ||
-			m.Kind == serverlog.LeadershipConceded)
+		return m.isVictory() || m.Number != 0 && m.Kind == serverlog.LeadershipConceded
 	})
 	slices.SortStableFunc(messages, func(a, b message) int { return cmp.Compare(a.Number, b.Number) })
 	elections := lists.Map(lists.Runs(messages, func(a, b message) bool { return a.Number == b.Number }), newElection)
@@ -313,7 +314,7 @@ func (pa *partitionAnalyzer) addCampaigns(partition *Partition, messages []messa
 		return lists.Filter(messages, func(m message) bool { return m.Kind == kind })
 	}
 	migrations, victories := ofKind(serverlog.Migrating), ofKind(serverlog.BecameLeader)
-	for _, e := range electionsIn(messages) {
+	for _, e := range slices.Concat(lists.Map(pa.logs.splitAtRestores(messages), electionsIn)...) {
 		if e.length() >= minNotableOutage && !pa.precedesFirstLeader(e.From, e.epoch, victories) {
 			pa.addElection(partition, e, e.migration(migrations))
 		}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )
@@ -98,7 +99,7 @@ func (cv *clusterView) analyzePartitions(
 func (pa *partitionAnalyzer) analyzePartition(id uint32) Partition {
 	partition := Partition{ID: cluster.PartitionID(id)}
 	messages := pa.logs.byPartition[id]
-	leaderships := pa.loggedLeaderships(messages)
+	leaderships := slices.Concat(lists.Map(pa.logs.splitAtRestores(messages), pa.loggedLeaderships)...)
 	failed := slices.IndexFunc(messages, func(m message) bool {
 		return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.ReasonFastForward
 	})

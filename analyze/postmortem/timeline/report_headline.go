@@ -264,11 +264,9 @@ func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 	for _, risk := range later {
 		between = append(between, t.newStage("then", risk))
 	}
-	if outages := t.incidentsDuring(&period, ImpactOutage); len(outages) > 0 {
-		s.Meanwhile = describeOutagesDuringRisk(outages)
-		for _, outage := range outages[:min(len(outages), maxStagesPerKind)] {
-			between = append(between, t.newStage("outage", outage))
-		}
+	outages := t.incidentsDuring(&period, ImpactOutage)
+	for _, outage := range outages[:min(len(outages), maxStagesPerKind)] {
+		between = append(between, t.newStage("outage", outage))
 	}
 	if period.HasEnded() || len(between) > 0 || first.laterTitle != "" {
 		t.tellInOrder(&s, &period, first, between, wording.If(len(risks) == 1, last.resolution))
@@ -391,9 +389,16 @@ func (t *Timeline) incidentsDuring(period *Period, impact Impact) []*Incident {
 	})
 }
 
-// describeOutagesDuringRisk returns the sentence that adds outages, the worst first, to the
-// headline of a risk.
-func describeOutagesDuringRisk(outages []*Incident) string {
+// describeOtherOutages returns the sentence that adds the outages to the headline of another kind of
+// incident. The headline is also the closing line of a long report, whose table has scrolled away.
+// The result is "" if the worst incident is an outage, or if no outage was longer than a failover.
+func (t *Timeline) describeOtherOutages() string {
+	outages := lists.Filter(t.Incidents, func(i *Incident) bool {
+		return i.Impact == ImpactOutage && i.rank() < rankBrief
+	})
+	if len(outages) == 0 || t.Incidents[0].Impact == ImpactOutage {
+		return ""
+	}
 	worst := outages[0]
 	length := wording.If(worst.HasEnded(), worst.describeWholeLength())
 	if len(outages) > 1 {

@@ -80,6 +80,10 @@ func TestSummarizeWorst_HeadlineHasBothRiskAndOutage(t *testing.T) {
 	}{
 		{"the risk is longer", seenIn("A", ImpactData, 1, 2, 10, 11), seenIn("X", ImpactOutage, 3, 4, 5, 6),
 			"A. The cluster also had an outage of 60 s to 3 min."},
+		{"the outage came after the risk", seenIn("A", ImpactData, 1, 2, 10, 11), seenIn("X", ImpactOutage, 13, 14, 15, 16),
+			"A. The cluster also had an outage of 60 s to 3 min."},
+		{"an error lasts", seenIn("A", ImpactOther, 1, 2, 20, 0), seenIn("X", ImpactOutage, 13, 14, 15, 16),
+			"A. The cluster also had an outage of 60 s to 3 min."},
 		{"the outage is longer", seenIn("A", ImpactData, 3, 4, 5, 6), seenIn("X", ImpactOutage, 1, 2, 10, 11),
 			"X. Data was also at risk: A."},
 	} {

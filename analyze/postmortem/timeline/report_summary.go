@@ -20,8 +20,8 @@ type Summary struct {
 	Lead string
 	// Why has sentences on the cause of an outage, or is empty.
 	Why string
-	// Meanwhile is a sentence on the outages during a risk or the risk during an outage, or is
-	// empty.
+	// Meanwhile is a sentence on the risk during an outage, or on the outages besides any other
+	// incident. It may be empty.
 	Meanwhile string
 	// Stages are the course of the worst incident, in order.
 	Stages []Stage
@@ -71,13 +71,16 @@ func (t *Timeline) summarize(caveats []string) Summary {
 		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat), t.describeRewind(),
 			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
 	}
-	s.addRemarks(t.describeUnloggedRestart())
+	s.addRemarks(wording.If(t.SharesName, namesakeRemark), t.describeUnloggedRestart())
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
 		s.addRemarks("The input does not show the start of " + wording.Count(count, "incident") +
 			" seen after the selected time.")
 	}
 	return s
 }
+
+const namesakeRemark = "The input also has a different cluster of this name, with another fingerprint. One may " +
+	"have replaced the other, as after a start on empty volumes, or the two may be unrelated."
 
 // setSummary sets Summary, and Headline and Cause, which repeat it as plain sentences.
 func (t *Timeline) setSummary(s Summary) {
@@ -90,7 +93,9 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 	case worst.isDatedByLogs():
 		s = t.summarizeLoggedOutage(worst)
 	case worst.Impact == ImpactData:
-		return t.summarizeRisk(worst)
+		s = t.summarizeRisk(worst)
+		s.Meanwhile = t.describeOtherOutages()
+		return s
 	default:
 		period := worst.Period
 		period.Title = cmp.Or(worst.symptom, worst.Title)
@@ -99,7 +104,7 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		}
 		s = t.summarizePeriod(&period)
 	}
-	s.Why = worst.why
+	s.Why, s.Meanwhile = worst.why, t.describeOtherOutages()
 	switch {
 	case worst.Impact == ImpactOutage:
 		s.Meanwhile, s.Remarks = t.describeRiskDuring(worst), worst.details
@@ -190,7 +195,7 @@ func (t *Timeline) describeAvailability(logs string) string {
 // describeLogCoverage returns a sentence if the captures cover more time than the logs, or else "".
 func (t *Timeline) describeLogCoverage() string {
 	logs := Window{t.From, t.To}
-	return wording.If(t.From < t.To && t.Span().length() > logs.length()+sameMoment,
+	return wording.If(t.Captures.Count > 0 && t.From < t.To && t.Span().length() > logs.length()+sameMoment,
 		"The server logs cover only "+t.FormatWindow(logs)+".")
 }
 
@@ -354,7 +359,7 @@ func (t *Timeline) describeNewest() string {
 	return "The newest capture has no error."
 }
 
-// describeRewind returns what the summary says about rewound logs beyond its headline, or "".
+// describeRewind returns what the summary says about a proven restore beyond its headline, or "".
 func (t *Timeline) describeRewind() string {
 	i := slices.IndexFunc(t.Incidents, func(i *Incident) bool { return i.isRewind })
 	if i < 0 {

@@ -46,6 +46,23 @@ func TestTimeline_RecordedIncident(t *testing.T) {
 	t.Run("exports and full captures", rec.testExportsAndFullCaptures)
 	t.Run("which capture ends an error", rec.testWhichCaptureEndsAnError)
 	t.Run("each event once", rec.testEachEventOnce)
+	t.Run("an export during a full capture", rec.testExportDuringFullCapture)
+}
+
+// The export has older nodes and newer logs than the full capture, whose live state must still count.
+func (rec recording) testExportDuringFullCapture(t *testing.T) {
+	down := rec.after("killed", rec.full)
+	recovered := rec.after("started", rec.full)
+	earlier := rec.after("killed", rec.exports)
+	newerLogs := regexp.MustCompile(`^\{\s*"version": \d+`).ReplaceAllString(earlier.logs, `{"version": 9999`)
+	during := export(t, earlier.nodes, newerLogs).
+		named(recovered.Capture.Origin.FinishedAt.UTC().Format("prod-20060102T150405Z"))
+	without, with := timelinesOf(nil, down, recovered)[0], timelinesOf(nil, down, recovered, during)[0]
+	want := periodsOf(without, "outage", seconds)
+	if !strings.Contains(want, "resolved") {
+		t.Fatalf("the outage is %q without the export, want it resolved", want)
+	}
+	answers{"outage": want, "older-metadata": ""}.assert(t, with, seconds)
 }
 
 // after returns the first of captures that was taken after a step.

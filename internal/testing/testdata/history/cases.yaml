@@ -1064,3 +1064,116 @@
 - run: timeline causes/stand-in.tar.zst
   exit: [0]
   says: ['14:17:15 logs 0-3 have no spare log server']
+
+# Three exports of 23:58:34, 23:58:41 and 00:03:11, each named with its time in UTC and a commit hash, such as -0341e7c.
+- run: timeline restores/suffixes.tar.zst/commits
+  exit: [0]
+  json: {'incidents.#(impact=="older-metadata")#': [], 'captures.newest': prod-20261231-000311-b52d9e0}
+  says: ['DATA AT RISK']
+  never: ['03:39']
+
+# The same exports with build numbers, such as -1207.
+- run: timeline restores/suffixes.tar.zst/builds
+  exit: [0]
+  json: {'incidents.#(impact=="older-metadata")#': [], 'captures.window.latest': '2026-12-31T00:03:11.000Z'}
+  says: ['DATA AT RISK']
+
+# These names end in real offsets from UTC.
+- run: timeline restores/suffixes.tar.zst/zones
+  exit: [0]
+  json:
+    'incidents.#(impact=="older-metadata")#': []
+    'captures.window.earliest': '2026-12-30T23:58:34.000Z'
+    'captures.window.latest': '2026-12-31T00:03:11.000Z'
+
+# Restate 1.8.1, one node: stopped for a backup at 13:06:35, restored at 13:06:46, and restarted at 13:07:16. Each stop took about 4 s.
+- run: timeline restores/one-node.tar.zst/restored
+  exit: [0]
+  json: {'incidents.#.impact': [older-metadata, outage, outage, outage]}
+  says: ['13:06:35[^\n]*unavailable for 4 s', 'writes may be lost', '3 outages of under 5 s']
+
+# The same log up to 13:06:43. A restart is not a restore.
+- run: timeline restores/one-node.tar.zst/before
+  exit: [0]
+  json: {'incidents.#.impact': [outage]}
+  says: ['unavailable for 4 s']
+
+# Restate 1.8.1, three nodes: stopped for a backup at 13:16:50, and restored at 13:17:40. Each stop took about 9 s. Nothing was migrated.
+- run: timeline restores/stopped.tar.zst
+  exit: [0]
+  json:
+    'incidents.#.impact': [older-metadata, outage, outage]
+    'incidents.#.ending': [resolved, resolved, resolved]
+    'events.#(kind=="migration")#': []
+  says: ['from 13:17:40', '2 outages, the longest of 9 s']
+
+# Restate 1.8.1, three nodes: stopped for a backup at 15:19:44, killed at 15:20:24, and started on the backup at 15:20:27. That lost all
+# 462 writes that had been acknowledged in between. three-nodes.json has the pauses that a client saw, the longest of 12 s.
+- run: timeline restores/three-nodes.tar.zst/logs
+  exit: [0]
+  json:
+    'incidents.#.impact': [older-metadata, outage, outage]
+    'incidents.#.ending': [resolved, resolved, resolved]
+  says: ['OLDER METADATA from 15:20:27', 'writes may be lost']
+
+# The exports show the same restore, which stays one incident.
+- run: timeline restores/three-nodes.tar.zst
+  exit: [0]
+  json: {'incidents.#.impact': [older-metadata, outage, outage]}
+  says: ['OLDER METADATA from 15:20:27', 'writes may be lost']
+
+# Restate 1.8.1: the only node was stopped at 13:02:01, and started on an empty volume. One file has both processes.
+- run: timeline restores/one-node.tar.zst/emptied
+  exit: [0]
+  says: ['13:01:48 to 13:02:01 UTC ANOTHER CLUSTER', '13:02:05 to 13:02:10 UTC ANOTHER CLUSTER']
+  never: ['unavailable since', 'went back']
+
+# Restate 1.7.12: the only node was killed at 15:05:31, and started on an empty volume at 15:05:35. All 36 writes of the client were lost.
+# Each process has its own file.
+- run: timeline restores/empty-volume.tar.zst/logs
+  exit: [0]
+  says: ['ANOTHER CLUSTER', 'began between 15:05:23 and 15:05:35', 'writes may be lost']
+
+# An export shows that the old cluster still ran after its last line.
+- run: timeline restores/empty-volume.tar.zst
+  exit: [0]
+  says: ['began between 15:05:31 and 15:05:35']
+
+# Restate 1.8.1: three nodes were stopped at 15:13:54, and started on empty volumes. All 74 writes of the client were lost.
+- run: timeline restores/empty-volumes.tar.zst
+  exit: [0]
+  says: ['ANOTHER CLUSTER', 'began between 15:13:56 and 15:13:59']
+  never: ['unavailable since']
+
+# Restate 1.8.1: only n1 of three nodes started on an empty volume, and created a cluster of its own. The others kept serving all 442 writes.
+- run: timeline restores/one-of-three.tar.zst
+  exit: [0]
+  says: ['One may have replaced the other']
+  never: ['ANOTHER CLUSTER', 'writes may be lost']
+
+# Two scheduled exports from before a start on an empty volume, and capture.tar from afterwards.
+- run: timeline restores/named.tar.zst/incident
+  exit: [0]
+  says: ['ANOTHER CLUSTER', 'began between 13:02:01 and 13:02:22']
+
+# One export of each of those clusters, without dates.
+- run: timeline restores/named.tar.zst/pair/before restores/named.tar.zst/pair/after
+  exit: [0]
+  says: ['One may have replaced the other']
+  never: ['ANOTHER CLUSTER', 'writes may be lost']
+
+- run: diff restores/named.tar.zst/pair/before restores/named.tar.zst/pair/after
+  exit: [1]
+  says: ['different cluster']
+
+# The same exports, named as two clusters that ran side by side.
+- run: timeline restores/named.tar.zst/side-by-side
+  exit: [0]
+  never: ['ANOTHER CLUSTER', 'writes may be lost']
+
+# A rolling restart. The full capture ran from 12:05:42 to 12:05:56, and has newer nodes but older logs than the export of 12:05:48.
+# That export already has the new segment of log 18.
+- run: timeline --all restores/around-an-export.tar.zst
+  exit: [0]
+  json: {incidents: null}
+  says: ['12:05:43 to 12:05:48 logs 6-8, 13, 18-19, 21 continued', '\(N3\) restarted', '12:05:48 to 12:05:53 logs 11-12, 14 continued']

@@ -1,0 +1,142 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// The metadata store hands out the leader epochs of each partition and the generations of each node,
+// and only ever raises them. After a restore from a backup, it hands out earlier numbers again.
+
+// A restore is a start at which the server logs show that the metadata went back.
+type restore struct {
+	at Time // when the first process started that got an earlier number
+	// evidence is a clause such as "generation 3 of N1 occurs twice".
+	evidence string
+	// earlier is the process that had logged the same number, or a higher one.
+	earlier *serverlog.Process
+}
+
+func (r restore) startTime() Time { return r.at }
+
+// newRestore returns the restore that later proves by following earlier. Both messages have a number
+// of the same counter, such as "generation", of the same owner. was and is are these numbers.
+func newRestore(earlier, later message, counter, owner string, was, is uint64) restore {
+	evidence := fmt.Sprintf("%s %d of %s follows %s %d", counter, is, owner, counter, was)
+	if was == is {
+		evidence = fmt.Sprintf("%s %d of %s occurs twice", counter, is, owner)
+	}
+	return restore{later.Process.FirstTime, evidence, earlier.Process}
+}
+
+// findRestores returns the restores in order. Many nodes and partitions show each of them.
+func (ix *logIndex) findRestores() (restores []restore) {
+	signs := append(ix.findFallenEpochs(), ix.findFallenGenerations()...)
+	slices.SortStableFunc(signs, func(a, b restore) int { return cmp.Compare(a.at, b.at) })
+	for _, sign := range signs {
+		if len(restores) == 0 || sign.earlier.FirstTime >= restores[len(restores)-1].at {
+			restores = append(restores, sign)
+		}
+	}
+	return restores
+}
+
+// isOfLaterProcess reports whether the writer of m started after the last line of the writer of
+// earlier. That is false for two copies of one log, and for a copy of a cluster that runs beside the
+// original. earlier may be the zero value.
+//
+// Two processes of one node are compared by their timestamps as written, because clock skew may have
+// been corrected in only some files of that node.
+func (ix *logIndex) isOfLaterProcess(m, earlier message) bool {
+	if earlier.Message == nil || !m.Process.HasStart {
+		return false
+	}
+	pause := m.Process.FirstTime - earlier.Process.LastTime
+	if m.Process.Node.ID == earlier.Process.Node.ID {
+		pause += ix.clockLeads[m.Process] - ix.clockLeads[earlier.Process]
+	}
+	return pause > 0
+}
+
+// isVictory reports whether the writer of m won the election for the leader epoch m.Number.
+func (m message) isVictory() bool {
+	return m.Number != 0 && (m.Kind == serverlog.BecomingLeader || m.Kind == serverlog.BecameLeader)
+}
+
+// findFallenEpochs returns a restore for each election that a later process won with an epoch that
+// had been won before, or with a lower epoch than its own node had won. A lower epoch than that
+// of another node proves nothing, because the clock of that node may be behind.
+func (ix *logIndex) findFallenEpochs() (signs []restore) {
+	for id, messages := range lists.SortedEntries(ix.byPartition) {
+		lastOfNode := make(map[cluster.NodeID]message)
+		lastOfEpoch := make(map[uint64]message)
+		for _, m := range lists.Filter(messages, message.isVictory) {
+			node := m.Process.Node.ID
+			earlier := lastOfEpoch[m.Number]
+			if own := lastOfNode[node]; node != 0 && ix.isOfLaterProcess(m, own) && own.Number >= m.Number {
+				earlier = own
+			}
+			if ix.isOfLaterProcess(m, earlier) {
+				signs = append(signs,
+					newRestore(earlier, m, "leader epoch", fmt.Sprint("partition ", id), earlier.Number, m.Number))
+			}
+			lastOfNode[node], lastOfEpoch[m.Number] = m, m
+		}
+	}
+	return signs
+}
+
+// findFallenGenerations returns a restore for each start of a node with a generation that is no
+// higher than its previous one. That also reveals a restore on releases that do not log their
+// leaders.
+//
+// A new server that takes the id of a removed node begins with generation 1 again, and the log of
+// that first start may be missing. So a fall counts only if the node kept its name, did not fall to
+// generation 1, and no other node kept running meanwhile.
+func (ix *logIndex) findFallenGenerations() (signs []restore) {
+	previous := make(map[cluster.NodeID]message)
+	for _, m := range ix.byKind[serverlog.JoinedCluster] {
+		node, earlier := m.Process.Node, previous[m.Process.Node.ID]
+		previous[node.ID] = m
+		if !ix.isOfLaterProcess(m, earlier) || m.Process.Name != earlier.Process.Name {
+			continue
+		}
+		was, is := uint64(earlier.Process.Node.Generation), uint64(node.Generation)
+		if 1 < is && is <= was && !ix.hasProcessThroughout(earlier.Process.LastTime, m.Process.FirstTime) {
+			signs = append(signs, newRestore(earlier, m, "generation", node.ID.String(), was, is))
+		}
+	}
+	return signs
+}
+
+// hasProcessThroughout reports whether one process has logged both before from and after to.
+func (ix *logIndex) hasProcessThroughout(from, to Time) bool {
+	for _, node := range ix.byNode {
+		if p := node.processAt(to); p != nil && p.FirstTime < from {
+			return true
+		}
+	}
+	return false
+}
+
+// nextRestore returns the time of the first restore after the given time, or endOfTime. Epochs,
+// generations and versions can be compared only between messages that have the same result.
+func (ix *logIndex) nextRestore(after Time) Time {
+	if i := countBefore(ix.restores, after+1); i < len(ix.restores) {
+		return ix.restores[i].at
+	}
+	return endOfTime
+}
+
+// splitAtRestores divides messages, which are in the order of time, into runs without a restore.
+func (ix *logIndex) splitAtRestores(messages []message) [][]message {
+	if len(ix.restores) == 0 {
+		return [][]message{messages}
+	}
+	return lists.Runs(messages, func(a, b message) bool { return b.Time < ix.nextRestore(a.Time) })
+}
