@@ -104,6 +104,25 @@ func TestNew_Restore_Decisions(t *testing.T) {
 	}
 }
 
+// N1 saw N2:3 die before the restore, and another process with that generation alive after it.
+func TestNew_RepeatedGenerationIsNotASurvivor(t *testing.T) {
+	const died = "2027-06-01T12:00:30.000001Z  INFO restate_node: N2:3 transitioned from Alive to Dead (gossip-age=11)\n"
+	const alive = "2027-06-01T12:01:20.000001Z  INFO restate_node: N2:3 transitioned from Suspect(since 5s ago) to Alive (gossip-age=0)\n"
+	n1 := run{node: 1, generation: 4, epoch: 5, name: "n1", host: "n1", fingerprint: 7}
+	restored := n1
+	restored.minute = 1
+	n2 := run{node: 2, generation: 3, name: "n2", host: "n2", fingerprint: 7}
+	untilKilled, _, _ := strings.Cut(n2.log(), "2027-06-01T12:00:50")
+	n2.minute = 1
+	tl := timeline.New(parseAll(t, []testincident.File{
+		{Name: "n1.log", Content: []byte(strings.Join(slices.Sorted(strings.Lines(n1.log()+died+restored.log()+alive)), ""))},
+		{Name: "n2.log", Content: []byte(untilKilled + n2.log())},
+	}))
+	if got := tl.Nodes[1].Downtimes[0].Cause; got != timeline.Crashed {
+		t.Errorf("the first downtime of N2 has the cause %q, want %q", got, timeline.Crashed)
+	}
+}
+
 // relationOf returns what tl says about the other clusters of the input.
 func relationOf(tl *timeline.Timeline) string {
 	isReplacement := func(i *timeline.Incident) bool { return i.Impact == timeline.ImpactOtherCluster }
