@@ -70,6 +70,18 @@ func (release Release) Base() Release {
 	return release
 }
 
+// IsPreRelease reports whether the release precedes the final release with its numbers, as
+// 1.8.0-rc.1 and 1.8.0-dev do. It may have any of the changes of that final release. The result is
+// false for a hotfix and for an unknown release.
+func (release Release) IsPreRelease() bool { return release.Base().Pre != "" && !release.IsZero() }
+
+// Final returns the release without its suffix, such as 1.8.0 for 1.8.0-rc.1. Use it to decide
+// whether a pre-release may have a hazard that came with the final release.
+func (release Release) Final() Release {
+	release.Pre = ""
+	return release
+}
+
 // NewestKnownRelease returns the newest release of Restate that restate-lint was tested with.
 func NewestKnownRelease() Release { return Release{Major: 1, Minor: 8, Patch: 1} }
 

@@ -103,3 +103,15 @@ func TestReleaseBase_StripsOnlyHotfix(t *testing.T) {
 		})
 	}
 }
+
+func TestRelease_IsPreRelease(t *testing.T) {
+	for release, want := range map[string]bool{
+		"1.8.0-rc.1": true, "1.8.0-dev": true, "1.8.0": false, "1.8.1-hotfix.3": false, "0.0.0-unknown": false,
+	} {
+		t.Run(release, func(t *testing.T) {
+			if got := mustParseRelease(t, release).IsPreRelease(); got != want {
+				t.Errorf("IsPreRelease() = %t, want %t", got, want)
+			}
+		})
+	}
+}

@@ -103,7 +103,7 @@ func (e *evaluator) migrationPrecautions(
 	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil &&
 		e.allPartitionsHave([]string{evidence.VqueuesFeature})
 	switch {
-	case !maxRelease(e.newest, next).Has(cluster.VqueuesByDefault):
+	case !maxRelease(e.newest, next).Final().Has(cluster.VqueuesByDefault):
 	case !e.oldest.Has(cluster.VqueuesByDefault): // a fault of mixed releases forbids the scopes
 		if len(pending) > 0 {
 			end = wording.If(e.request.To.IsZero(), "no partition is migrating")

@@ -296,3 +296,42 @@ func TestAddRepairSummary_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// A release candidate may have any hazard of its release, so no change to it, and no rollback from
+// it, is known to be safe. Nodes that already run it get the precautions of the release.
+func TestPreRelease_Decisions(t *testing.T) {
+	const candidate = "1.8.0-rc.1"
+	to := func(release string) Request { return Request{To: mustParseTarget(t, release)} }
+	backTo := func(release string) Request { return Request{RollbackTo: mustParseTarget(t, release)} }
+	for _, row := range []struct {
+		name      string
+		running   []string
+		request   Request
+		isUnknown bool
+		forbids   string // a part of the precautions
+	}{
+		{"to the release", []string{"1.7.12"}, to("1.8.0"), false, "drops pending state changes"},
+		{"to a hotfix", []string{"1.7.12"}, to("1.8.0-hotfix.1"), false, "drops pending state changes"},
+		{"to the candidate", []string{"1.7.12"}, to(candidate), true, ""},
+		{"halfway to the candidate", []string{candidate, "1.7.12"}, to(candidate), true, "drops pending state changes"},
+		{"old workers beside the candidate", []string{candidate, "1.7.12"}, to(candidate), true, "can fire a timer"},
+		{"from the candidate to its release", []string{candidate}, to("1.8.0"), false, "drops pending state changes"},
+		{"back from the candidate", []string{candidate}, backTo("1.7.14"), true, ""},
+		{"back to the candidate", []string{"1.8.0"}, backTo(candidate), true, ""},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t, given.OnlyMetadata, runs(t, row.running...))
+			report, err := Evaluate("test", capture, rules.All(), row.request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			unknowns := findingIDs(report.ofClass(Unknown))
+			if got := slices.Contains(unknowns, unknownReleaseID); got != row.isUnknown {
+				t.Errorf("the unknowns are %q, want %s among them: %t", unknowns, unknownReleaseID, row.isUnknown)
+			}
+			if got := fmt.Sprint(report.Precautions); !strings.Contains(got, row.forbids) {
+				t.Errorf("the precautions are %s, want %q in them", got, row.forbids)
+			}
+		})
+	}
+}

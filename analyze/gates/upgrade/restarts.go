@@ -98,7 +98,7 @@ func (r Restarts) exposedWorkers(fault *knownfaults.Fault, target cluster.Releas
 			releases = append(releases, target)
 		}
 		newest := slices.MaxFunc(releases, cluster.Release.Compare)
-		if newest.Compare(fault.Beside) >= 0 && n.node.HasRole(fault.BesideRole) {
+		if newest.Final().Compare(fault.Beside) >= 0 && n.node.HasRole(fault.BesideRole) {
 			newer = append(newer, n)
 		}
 		if i := slices.IndexFunc(releases, fault.Affects); i >= 0 && n.node.HasRole(cluster.RoleWorker) {
