@@ -409,6 +409,35 @@ exit 1`
 	}
 }
 
+// Only a request with --single-address makes a waiting server pass on the error of its metadata store
+// (Restate 1.7.12 and 1.8.1).
+func TestCaptureScript_RecordsStoreErrorOfWaitingServer(t *testing.T) {
+	shell := testtool.Require(t, "sh")
+	dir := t.TempDir()
+	const waiting = `#!/bin/sh
+case "$RESTATECTL_ADDRESS $*" in
+*--version) exit ;;
+*'nodes list --extra') printf ' NODE  ADDRESS          META  UPTIME\n n/a   http://n1:5122/  -     now\n' ;;
+' '*'--single-address http://n1:5122/ metadata get'*) echo 'Error: other error: [retryable] 403 Forbidden' >&2 && exit 1 ;;
+esac
+echo 'Error: Could not retrieve cluster metadata. Has the cluster been provisioned yet?' >&2
+exit 1`
+	writeProgram(t, filepath.Join(dir, "restatectl"), waiting)
+	_, script, _ := runCLI(t, nil, "capture", "--address", "http://n1:5122/")
+	command := exec.Command(shell, "-s")
+	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
+	command.Stdin = strings.NewReader(script)
+	archive, err := command.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, output, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
+	const want = `the error was: "403 Forbidden"`
+	if unwrapped := strings.Join(strings.Fields(output), " "); !strings.Contains(unwrapped, want) {
+		t.Errorf("the report of check lacks %q:\n%s", want, output)
+	}
+}
+
 // Peers consider a node alive for about two seconds after it exits. Measured with Restate 1.8.1:
 // during that time it looks like a node with a wrong address, so the capture script must wait and
 // query again.

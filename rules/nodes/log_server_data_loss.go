@@ -126,7 +126,7 @@ func reportMarkedDataLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets n
 	finding := dataLossFinding(pass, node, nodesets)
 	finding.Why = "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start."
 	says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
-	if pass.Health.Evidence().ReportedLoglets(node.ID) { // a server that detects a loss exits
+	if pass.Capture.HasRunningLogServer(node.ID) { // a server that detects a loss exits
 		says.One = "is running, but is marked as data-loss"
 		says.Many = "are running, but are marked as data-loss"
 		finding.Unstartable = unlessRoleIsDropped(pass, node.ID)

@@ -77,7 +77,7 @@ func (c *Capture) identifyMetadataStore() MetadataStore {
 		return MetadataStore{}
 	}
 
-	external := MetadataStore{IsExternal: true, Type: cmp.Or(c.copiedStoreType(), c.configuredStoreType())}
+	external := MetadataStore{IsExternal: true, Type: cmp.Or(c.copiedStoreType(), c.ConfiguredStoreType())}
 	hasRole := func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleMetadataServer) }
 	nodes := c.Nodes
 	if used := c.EffectiveMetadata().Nodes; used != nodes && used.Document.Version > nodes.Document.Version {
@@ -130,11 +130,12 @@ func (c *Capture) copiedStoreType() ExternalStoreType {
 	return ""
 }
 
-// configuredStoreType returns the type of the external store that a server configuration of the
-// cluster selects, or "".
-func (c *Capture) configuredStoreType() ExternalStoreType {
+// ConfiguredStoreType returns the type of the external store that a server configuration of the
+// cluster selects, or "". Unlike Capture.MetadataStore, it needs no nodes configuration. If the name
+// of the cluster is not known, every configuration counts.
+func (c *Capture) ConfiguredStoreType() ExternalStoreType {
 	for _, config := range c.Configs {
-		if config.ClusterName != "" && config.ClusterName != c.ClusterName() {
+		if config.ClusterName != "" && c.ClusterName() != "" && config.ClusterName != c.ClusterName() {
 			continue
 		}
 		if value, _ := config.Get(SettingMetadataClientType).(string); ExternalStoreType(value).Name() != "" {

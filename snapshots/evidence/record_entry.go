@@ -256,7 +256,8 @@ func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
 			reason = WrongPort
 		}
 		if match := storeErrorPattern().FindStringSubmatch(problem); match != nil && entry.keyMatch != nil {
-			rec.StoreError = cmp.Or(rec.StoreError, escape.Sanitize(text.Truncate(StripURLCredentials(match[1]), 300)))
+			cause := strings.TrimRight(StripURLCredentials(match[1]), ": ") // which introduced the omitted XML
+			rec.StoreError = cmp.Or(rec.StoreError, escape.Sanitize(text.Truncate(cause, 300)))
 		}
 		rec.failureReasons[cmp.Or(request.tlsFailure, reason)] = true
 		return

@@ -86,9 +86,13 @@ const (
 	WrongPort FailureReason = "no node"
 	// Unprovisioned means that the server has never been part of a cluster.
 	Unprovisioned FailureReason = "not provisioned"
-	// Joining means that the server cannot reach enough peers to join the cluster. It has been a
-	// member before, or it stores no metadata.
+	// Joining means that a metadata server, which has been a member before, cannot reach enough
+	// peers to join the cluster.
 	Joining FailureReason = "joining"
+	// AwaitingStore means that a server without the metadata-server role has not joined its cluster,
+	// because it gets no nodes configuration from the metadata store. That store may run on other
+	// nodes, or be external, such as a bucket.
+	AwaitingStore FailureReason = "awaiting store"
 	// Joined means that the server has a node id, so it belongs to a cluster, but it does not serve
 	// requests yet. restatectl's errors do not tell it from a server that awaits provisioning.
 	Joined FailureReason = "joined"

@@ -279,3 +279,18 @@ func FuzzStatus(f *testing.F) {
 		}
 	})
 }
+
+// The column META of a server without a node id shows whether it runs a metadata server.
+func TestStatusOutput_TellsWhyServerHasNotJoined(t *testing.T) {
+	for metadata, want := range map[string]evidence.FailureReason{
+		"Member": evidence.Joining, "AwaitingProvisioning": evidence.Unprovisioned, "-": evidence.AwaitingStore,
+	} {
+		t.Run(metadata, func(t *testing.T) {
+			table := fmt.Sprintf("NODE  %-22sUPTIME\nn/a   %-22snow\n", "META", metadata)
+			capture, _ := readObservations(t, map[string]string{"nodes.txt": table})
+			if got := capture.NoResponseReason(); got != want {
+				t.Errorf("NoResponseReason() = %q, want %q", got, want)
+			}
+		})
+	}
+}

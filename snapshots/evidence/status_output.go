@@ -257,6 +257,8 @@ func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observatio
 		observation = Observation{Reason: Joining}
 		if isUnprovisioned(metadata) {
 			observation.Reason = Unprovisioned
+		} else if metadata == "-" {
+			observation.Reason = AwaitingStore
 		}
 		return observation, true
 	}

@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
@@ -14,6 +15,16 @@ func TestCannotReplay_Decisions(t *testing.T) {
 	grown := given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Down(5), given.Flushed(0, 0))
 	replicas := func(edit func([]evidence.ProcessorStatus)) given.Fact {
 		return given.Capture(func(c *evidence.Capture) { edit(c.Live.Processors) })
+	}
+	followerStarts := given.Follower(func(p *evidence.ProcessorStatus) {
+		p.ReplayStatus, p.LastAppliedLSN, p.ReportsDurableLSN = cluster.ReplayStarting, 0, false
+	})
+	uptime := func(uptime time.Duration) given.Fact {
+		return given.Capture(func(c *evidence.Capture) {
+			for i := range c.Observations {
+				c.Observations[i].Uptime = uptime
+			}
+		})
 	}
 	type nodes = []cluster.NodeID
 	for _, row := range []struct {
@@ -37,6 +48,10 @@ func TestCannotReplay_Decisions(t *testing.T) {
 		{"the member has lost its data", given.All(grown, given.Storage("data-loss", 5)), nil},
 		{"a row lacks the durable LSN",
 			given.All(grown, replicas(func(p []evidence.ProcessorStatus) { p[1].ReportsDurableLSN = false })), nil},
+		{"the follower does not finish starting", given.All(grown, followerStarts), nodes{5}},
+		{"it starts on a node that has run for long", given.All(grown, followerStarts, uptime(time.Hour)), nodes{5}},
+		{"it may be reopening its store after a restart", given.All(grown, followerStarts, uptime(time.Second)), nil},
+		{"it starts beside a leader that has flushed", given.All(grown, given.Flushed(100, 0), followerStarts), nil},
 		{"a running replica has no row",
 			given.All(grown, given.Capture(func(c *evidence.Capture) { c.Live.Processors = c.Live.Processors[:1] })), nil},
 		{"only metadata", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.OnlyMetadata), nil},

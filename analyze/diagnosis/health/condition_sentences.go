@@ -59,6 +59,8 @@ var outageSentences = map[evidence.FailureReason]message.Template{
 	evidence.Unprovisioned:     "The server at {} is running, but does not belong to a cluster yet.",
 	evidence.Joining: "The server at {} is waiting to join its cluster: " +
 		"too few metadata servers respond.",
+	evidence.AwaitingStore: "The server at {} is waiting to join its cluster: " +
+		"it gets no metadata from the metadata store.",
 	evidence.NotReady: "The server at {} is running, but has not found its cluster.",
 	evidence.Joined:   "The server at {} has joined its cluster, but is not ready.",
 }
@@ -329,6 +331,7 @@ var sayKindOfDefect = sayByCause(map[Cause]message.Template{
 	Cause(integrity.StoreRejectsWrite):     "The metadata store rejects the {document} as too large.",
 	Cause(integrity.StoreLostEncoding):     "Objects in the metadata bucket have lost their Content-Encoding header.",
 	Cause(integrity.StoreLacksDocument):    "The {document} is missing from the metadata store.",
+	Cause(integrity.StoreInconsistent):     "The metadata store lacks documents in some reads, and has them in others.",
 	Cause(integrity.StoreDocumentTooLarge): "The {document} in the metadata store is too large for the nodes to read.",
 })
 

@@ -1,11 +1,15 @@
 package integrity_test
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/load"
 )
@@ -37,6 +41,53 @@ func TestStoreDefects_ReportsOnlyWhatIsProved(t *testing.T) {
 			}
 			if got != want {
 				t.Errorf("the first of StoreDefects() has the kind %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+// The store returned null for three documents, and their versions at the end of the capture. That is a
+// defect only for a document that existed before the first read.
+func TestStoreDefects_InconsistentReads_Decisions(t *testing.T) {
+	type kinds = []documents.Kind
+	type edits = []func(*evidence.Capture)
+	inReplicas := func(edit func(*evidence.ProcessorStatus)) func(*evidence.Capture) {
+		return func(c *evidence.Capture) {
+			for i := range c.Live.Processors {
+				edit(&c.Live.Processors[i])
+			}
+		}
+	}
+	busy := inReplicas(func(p *evidence.ProcessorStatus) { p.IdleDuration = time.Millisecond })
+	noSchemaInUse := inReplicas(func(p *evidence.ProcessorStatus) { p.SchemaVersion = 0 })
+	noEarlyResponse := func(c *evidence.Capture) { c.Record.Node = 0 }
+	noReplicas := func(c *evidence.Capture) { c.Live.Processors = nil }
+	required := kinds{documents.BifrostConfig, documents.PartitionTable}
+	all := kinds{documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry}
+	for name, row := range map[string]struct {
+		edits edits
+		want  kinds
+	}{
+		"the replicas have been idle for a minute":      {nil, all},
+		"the first service may have been just deployed": {edits{busy}, required},
+		"no replica uses a schema":                      {edits{noSchemaInUse}, required},
+		"idle, and no node was chosen before the reads": {edits{noEarlyResponse}, all},
+		"the cluster may have been just provisioned":    {edits{busy, noEarlyResponse}, nil},
+		"no partition has started":                      {edits{noReplicas}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			capture := testcapture.Open(t, "outages/store-answers-null-at-random/three-nulls.tar.gz")
+			for _, edit := range row.edits {
+				edit(capture)
+			}
+			var got kinds
+			for _, defect := range integrity.StoreDefects(capture) {
+				if defect.Kind == integrity.StoreInconsistent {
+					got = append(got, defect.Document)
+				}
+			}
+			if !slices.Equal(got, row.want) {
+				t.Errorf("the inconsistent documents are %v, want %v", got, row.want)
 			}
 		})
 	}

@@ -29,6 +29,10 @@ const (
 	StoreForeign StoreDefectKind = "foreign"
 	// StoreLacksDocument means that a document that the cluster needs does not exist in the store.
 	StoreLacksDocument StoreDefectKind = "absent"
+	// StoreInconsistent means that the store lacked a document in one read and returned it in a later
+	// one, although the document existed before both. One of several etcd addresses may lead to
+	// another etcd cluster, for example.
+	StoreInconsistent StoreDefectKind = "inconsistent"
 	// StoreDocumentTooLarge means that a document exceeds what the nodes can read from the store.
 	StoreDocumentTooLarge StoreDefectKind = "too-large"
 	// StoreDocumentUndecodable means that no server can decode a document. See
@@ -122,6 +126,8 @@ func findDocumentDefect(
 		defect.Kind = StoreLostEncoding
 	case isRequired && isAbsentFromProvisionedStore(capture, kind):
 		defect.Kind = StoreLacksDocument
+	case isReadInconsistently(capture, kind):
+		defect.Kind = StoreInconsistent
 	case isTooLargeToRead(capture, kind):
 		defect.Kind = StoreDocumentTooLarge
 	case provenLead >= 0:
@@ -211,8 +217,39 @@ func matchesFinalVersion(capture *evidence.Capture, d *documents.Document) bool 
 // isKeyAbsent reports whether the store is known not to have the document of the given kind.
 func isKeyAbsent(capture *evidence.Capture, kind documents.Kind) bool {
 	final, _ := capture.Record.FinalVersion(string(kind))
+	return final == 0 && wasKeyNotFound(capture, kind)
+}
+
+// wasKeyNotFound reports whether the store answered the request for the document of the given kind
+// by saying that the key does not exist.
+func wasKeyNotFound(capture *evidence.Capture, kind documents.Kind) bool {
 	showsAbsence := func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound && !gap.MayBeMistyped }
-	return final == 0 && capture.Document(kind) == nil && slices.ContainsFunc(capture.Gaps, showsAbsence)
+	return capture.Document(kind) == nil && slices.ContainsFunc(capture.Gaps, showsAbsence)
+}
+
+// isReadInconsistently reports whether the store lacked a document that is known to have existed at
+// that time, and returned it at the end of the capture. Without the proof of its age, the document
+// may have been created between the two reads, by the provisioning of the cluster or by its first
+// deployment.
+func isReadInconsistently(capture *evidence.Capture, kind documents.Kind) bool {
+	final, _ := capture.Record.FinalVersion(string(kind))
+	if final == 0 || !wasKeyNotFound(capture, kind) || capture.Live == nil {
+		return false
+	}
+	// The capture script chooses Record.Node by its response to a query, before it reads any document.
+	// Only a node of a provisioned cluster responds, but that cluster need not have a schema registry.
+	isRequired := slices.Contains(requiredDocuments, kind)
+	if isRequired && capture.Record.Node != 0 && len(capture.Live.Processors) > 0 {
+		return true
+	}
+	// Otherwise a replica must have applied its last record before the read, or use more versions of
+	// the schema registry than an operator creates during a capture. Either also proves that the
+	// cluster had been provisioned.
+	return slices.ContainsFunc(capture.Live.Processors, func(processor evidence.ProcessorStatus) bool {
+		view := processorView(&processor, uint64(processor.SchemaVersion))
+		defect := StoreDefect{Document: documents.SchemaRegistry, Key: string(kind), Used: view.version}
+		return (isRequired || view.version > 0) && rulesOutRace(capture, &defect, view)
+	})
 }
 
 // isAbsentFromProvisionedStore reports whether the store lacks a document although the cluster has

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // restartOf returns the Downtime of restarting the given nodes, or any node if none is given.
@@ -159,8 +160,29 @@ func (s *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.
 		if part.Kind == sim.MetadataPart || !lists.HasSorted(state.movedLogs, part.Log) {
 			return sim.No
 		}
+		if part.Kind == sim.PartitionPart && s.losesLastUsableReplica(state, part.Partition, ids) {
+			return sim.No
+		}
 		return min(capacity, withFullNodesets.Availability(part).Unanimous)
 	})
+}
+
+// losesLastUsableReplica reports whether the stop of the given nodes leaves a partition without a
+// replica that is ready to lead, while no other replica can catch up because old records are only on
+// nodes that are down. A new segment does not change that, because it holds only new records.
+func (s *simulator) losesLastUsableReplica(
+	state *clusterState, id cluster.PartitionID, stopped []cluster.NodeID,
+) bool {
+	facts := s.status.Evidence()
+	partition := facts.PartitionState(id)
+	isUp := func(node cluster.NodeID) bool { return s.isRunning(state, node) && !slices.Contains(stopped, node) }
+	isWaiting := func(replica evidence.ProcessorStatus) bool { return facts.AwaitsMissingRecords(&replica) }
+	ready := lists.Without(partition.Replicas, partition.StartingReplicas)
+	if !partition.ReplicasKnown || slices.ContainsFunc(ready, isUp) {
+		return false
+	}
+	return slices.ContainsFunc(facts.Capture.Live.ProcessorsOf(id), isWaiting) ||
+		facts.Durability.Partition(id).CanReadLog(isUp) == sim.No
 }
 
 // lossDuring returns what becomes unavailable in state while id is down, as one of the nodes that a

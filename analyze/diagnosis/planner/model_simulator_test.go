@@ -43,3 +43,20 @@ func TestLossWithout_IncludesPartitionsOfMovedLogs(t *testing.T) {
 		t.Errorf("lossWithout(N1 to N4) has the partitions %v, want partition 0 among them", lost.Partitions)
 	}
 }
+
+// N1 has lost the only copy of the oldest records, for which the replicas on N4 wait. The plan has
+// drained N1 and given all logs new segments. The expected values are those that whatif gave on the
+// real cluster after these steps.
+func TestLossWithout_CountsNoWaitingReplicaAfterMove(t *testing.T) {
+	for id, want := range map[cluster.NodeID][]cluster.PartitionID{2: {1, 3}, 3: {0, 2}, 4: nil} {
+		t.Run(id.String(), func(t *testing.T) {
+			capture := testcapture.Open(t, "outages/restart-round-hides-its-downtime/joined.tar.gz")
+			m := capturedModel(health.Assess(capture))
+			m.leftMetadata, m.drained = []cluster.NodeID{1}, []cluster.NodeID{1}
+			m.movedLogs = []cluster.LogID{0, 1, 2, 3}
+			if got := m.lossWithout(m.stateAfter(m.progress), id).Partitions; !slices.Equal(got, want) {
+				t.Errorf("lossWithout(%v) has the partitions %v, want %v", id, got, want)
+			}
+		})
+	}
+}

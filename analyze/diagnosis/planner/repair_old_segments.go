@@ -217,6 +217,7 @@ var onlyOldSegmentsRemain = &precondition{
 
 const (
 	onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
+	flushCommand       = "restatectl storage compact --database partition-store"
 	needlessIfBack     = "This is needless if you expect {nodes} back at any moment."
 )
 
@@ -304,7 +305,8 @@ var replicasHaveLostRecords = &precondition{
 		return actions.Action{Kind: actions.CaptureAgain, Do: args.Expand("Do not give up the segments of {log names} " +
 			"that only {nodes} had: the capture does not show that all partitions serve from an active replica. " +
 			"Look for the old {disk|disks} of {nodes}, and capture again after the other steps. " + exceptionClause +
-			"do not start {any} with an empty disk, and do not set {it|them} to provisioning.")}
+			"do not start {any} with an empty disk, and do not set {it|them} to provisioning. " +
+			"See `" + lostDiskGuideCommand + "`.")}
 	},
 }
 
@@ -371,4 +373,15 @@ func (m *model) segmentsWithoutWriteQuorum() []health.LogPlacement {
 	return lists.Filter(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
 		return !m.isDropped(segment.Log, segment.Placement)
 	})
+}
+
+// varyUrgentSnapshot adds the flush as the alternative to a snapshot that fails, if the release has
+// that command. A capture cannot prove that a snapshot will succeed: the repository may refuse it,
+// and a worker reports a destination from its edited file before it has restarted to use it.
+func varyUrgentSnapshot(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.status.Evidence().Release().MayHave(cluster.NodeTables) {
+		entry.followUp = message.New(`If a snapshot fails, for example with "not configured", ` +
+			"flush the partition stores instead: `" + flushCommand + "`.")
+	}
+	return nil
 }

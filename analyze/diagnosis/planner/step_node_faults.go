@@ -228,8 +228,14 @@ func (m *model) quoteUnhandledExits(kind actions.Kind) message.Message {
 	if len(exits) == 0 {
 		return nil
 	}
-	return message.New("A server last exited with an error, so deal with that first.").
+	advice := message.New("A server last exited with an error, so deal with that first.").
 		Append(quoteServerLogs(m.capture(), exits))
+	hasLostData := func(exit *serverlog.Message) bool { return exit.Reason == serverlog.ReasonDataLost }
+	if !m.isAssessed() && slices.ContainsFunc(exits, hasLostData) {
+		advice = advice.Append(message.New("If no other node can run, " +
+			"see `restate-lint explain ending-an-outage/if-the-only-node-is-marked-as-data-loss`."))
+	}
+	return advice
 }
 
 // quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It

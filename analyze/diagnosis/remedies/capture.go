@@ -37,6 +37,10 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 		actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.RestoreMemberAddresses,
 		actions.CopyDataDirs,
 	},
+	evidence.AwaitingStore: {
+		actions.DiagnoseStoreAccess, actions.StartPossiblePeers, actions.ConfigurePeerAddresses,
+		actions.RestoreMemberAddresses, actions.CopyDataDirs,
+	},
 	evidence.ServerCertificateExpired: {actions.RenewCertificate, actions.CaptureThroughSocket},
 	evidence.ClientCertificateExpired: {actions.RenewClientCertificate},
 }
@@ -52,8 +56,14 @@ func (*triage) completeCapture(fault *health.Condition) actions.List {
 	return nil
 }
 
-func (*triage) joinCluster(fault *health.Condition) actions.List {
-	return actions.List{actions.ConfigurePeerAddresses.For(message.Args{Text: fault.Name})}
+// joinCluster returns the actions for servers whose logs end before they join a cluster. A log does
+// not show the type of the metadata store, so the store may be external unless the capture shows a
+// metadata server.
+func (t *triage) joinCluster(fault *health.Condition) (list actions.List) {
+	if reason := t.snapshot.NoResponseReason(); reason != evidence.Joining && reason != evidence.Unprovisioned {
+		list = actions.Of(actions.DiagnoseStoreAccess)
+	}
+	return append(list, actions.ConfigurePeerAddresses.For(message.Args{Text: fault.Name}))
 }
 
 // reuniteMembers returns the actions for members of the metadata store that wait for a quorum.
@@ -71,6 +81,9 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 	reason := evidence.FailureReason(fault.Cause)
 	if reason == evidence.Joined {
 		return finishStartup(t.snapshot.JoinedServer())
+	}
+	if reason == evidence.AwaitingStore && t.snapshot.ConfiguredStoreType() != "" { // no metadata server exists
+		return actions.Of(actions.DiagnoseStoreAccess)
 	}
 	kinds := actionsByCaptureFailure[reason]
 	if wasProvisioned(t.snapshot) { // so the store is damaged
@@ -121,7 +134,7 @@ func restoreEncodingUnasked(finding string) actions.Action {
 func IsClusterSilent(status *health.Status) bool {
 	cause := cmp.Or(status.Find(health.NoResponse).Cause, status.Find(health.NothingCaptured).Cause)
 	switch evidence.FailureReason(cause) {
-	case evidence.ConnectionRefused, evidence.Unreachable, evidence.Joining, evidence.Joined:
+	case evidence.ConnectionRefused, evidence.Unreachable, evidence.Joining, evidence.AwaitingStore, evidence.Joined:
 		return true
 	case evidence.Unprovisioned, evidence.NotReady:
 		return wasProvisioned(status.Evidence().Capture)

@@ -78,6 +78,29 @@ func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.
 	return list
 }
 
+// NeedsMigrationMode reports whether a node can run only with --metadata-migration-mode, which starts
+// no log server. That is so if every registered node is marked as having lost its log data, and none
+// still runs its log server. The usual example is a single node that was started once without its
+// volume. restatectl can then change the storage state only through a node in that mode.
+func NeedsMigrationMode(status *health.Status) bool {
+	facts := status.Evidence()
+	mayRun := facts.NodesWhere(func(node *sim.Node) bool {
+		return !node.StorageState.HasLostData() || facts.Capture.HasRunningLogServer(node.ID)
+	})
+	isMarked := func(node sim.Node) bool { return node.StorageState.AwaitsRepair() }
+	return len(mayRun) == 0 && slices.ContainsFunc(facts.NodeStates, isMarked)
+}
+
+// endMigration returns the restart that ends metadata migration mode. If every node would exit at
+// that restart, it returns the repair of their storage state instead, which includes a restart.
+func (t *triage) endMigration(fault *health.Condition) actions.List {
+	if NeedsMigrationMode(t.status) {
+		marked := t.evidence.NodesWhere(func(node *sim.Node) bool { return node.StorageState.AwaitsRepair() })
+		return LostDataActions(t.status, nil, marked...)
+	}
+	return actions.List{actions.EndMetadataMigration.For(message.Nodes(fault.Nodes...))}
+}
+
 // RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose
 // only valid version may be the copy cached by the running nodes.
 func RepairDocumentActions(kind documents.Kind) actions.List {

@@ -160,3 +160,30 @@ func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) 
 		})
 	}
 }
+
+// A log server that is marked as data-loss exits when migration mode ends. The mode must therefore
+// last until the mark is cleared, unless another node can receive that command.
+func TestEndMigration_Decisions(t *testing.T) {
+	allMarked := given.Storage("data-loss", 1, 2, 3, 4, 5)
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want bool
+	}{
+		"no node is marked":               {nil, true},
+		"one node is gone":                {given.Storage("gone", 5), true},
+		"one node is marked":              {given.Storage("data-loss", 5), true},
+		"all nodes are marked":            {allMarked, false},
+		"the only unmarked node is gone":  {given.All(allMarked, given.Storage("gone", 5)), false},
+		"all nodes are gone":              {given.Storage("gone", 1, 2, 3, 4, 5), true},
+		"a marked log server is still up": {given.All(allMarked, given.Records(1, 1)), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, row.fact))
+			triage := &triage{status: status, evidence: status.Evidence()}
+			list := kindsOf(triage.endMigration(new(health.Condition)))
+			if got := slices.Contains(list, actions.EndMetadataMigration); got != row.want {
+				t.Errorf("endMigration() = %v, want %s in it: %t", list, actions.EndMetadataMigration, row.want)
+			}
+		})
+	}
+}

@@ -103,7 +103,7 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 func (e *ClusterEvidence) isFailingToStart(node *Node) bool {
 	exitsAtStart := node.StorageState.AwaitsRepair() && node.HasRole(cluster.RoleLogServer)
 	isNewProcess := node.Starting || node.recentlyStarted
-	return exitsAtStart && isNewProcess && !e.ReportedLoglets(node.ID)
+	return exitsAtStart && isNewProcess && !e.Capture.HasRunningLogServer(node.ID)
 }
 
 // appearsDead reports whether node is dead according to the table of nodes. Without a current row
