@@ -55,6 +55,9 @@ func (op *operator) execute(step recording.Step) {
 	case step.Action == actions.RestartWithChange && addAddressesPattern.MatchString(step.Do):
 		op.addMetadataAddresses(step)
 		return
+	case step.Action == actions.RestoreOldDisk && strings.Contains(step.Do, migrationModeFlag):
+		op.clearMarkInMigrationMode(step)
+		return
 	case refersToGuide(step):
 		op.followGuide(step)
 		return
