@@ -54,6 +54,9 @@ func TestMistakes_LocatesEachMistakeOnce(t *testing.T) {
 		"an unknown kind beside a syntax error": {
 			[]string{`"index":1,`, `"index":1 `, `2,"kind":"replicated"`, `2,"kind":"tiered"`}, []string{`2 "kin`, `3 "tie`},
 		},
+		"a missing quote after a blank line": {
+			[]string{`{"version"`, "\n" + `{"version"`, `"index":2`, `"index:2`}, []string{"4 kind"},
+		},
 		"a duplicate key": {[]string{`"index":2,`, `"index":2,"index":2,`}, []string{`3 "ind`}},
 	} {
 		t.Run(name, func(t *testing.T) {
