@@ -134,6 +134,40 @@ func TestText_AdviceOnMistake_Decisions(t *testing.T) {
 	}
 }
 
+// The text report omits the findings that repeat a mistake, so --steps has to print their advice.
+func TestText_StepsKeepAdviceOfOmittedFindings(t *testing.T) {
+	const noRestart, liveState = "Do not restart any node until the metadata is repaired", "For live state, run"
+	duplicateKey := slip{nodesFile, `"name": "n1",`, `"name": "n1", "name": "n9",`}
+	for name, test := range map[string]struct {
+		slips []slip
+		text  string
+		want  bool
+	}{
+		"wrong nodes forbid a restart":         {[]slip{wrongGeneration, misspelledRole}, noRestart, true},
+		"wrong logs forbid a restart":          {[]slip{numberOfCopies, misspelledRole}, noRestart, true},
+		"the saved logs go to the developers":  {[]slip{numberOfCopies, misspelledRole}, "the saved file", true},
+		"a wrong value alone has one ban":      {[]slip{wrongGeneration}, noRestart, false},
+		"a syntax error needs no repair":       {[]slip{missingComma, {logsFile, "replicated", "tiered"}}, noRestart, false},
+		"an unknown value suggests live state": {[]slip{misspelledRole}, liveState, true},
+		"a duplicate key suggests live state":  {[]slip{duplicateKey}, liveState, true},
+		"a wrong value suggests no live state": {[]slip{wrongGeneration, misspelledRole}, liveState, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out := printResult(t, "text", page.Options{ShowSteps: true}, checkWithSlips(t, test.slips...))
+			if got := strings.Contains(strings.Join(strings.Fields(out), " "), test.text); got != test.want {
+				t.Errorf("the report contains %q: %t, want %t:\n%s", test.text, got, test.want, out)
+			}
+		})
+	}
+}
+
+func TestLine_LocatesMissingQuoteAfterByteOrderMark(t *testing.T) {
+	result := checkWithSlips(t, slip{nodesFile, "{", "\ufeff{"}, slip{nodesFile, `"name": "n2"`, `"name": "n2`})
+	if out, want := printResult(t, "line", page.Options{}, result), nodesFile+":6:31: "; !strings.Contains(out, want) {
+		t.Errorf("the output lacks %q:\n%s", want, out)
+	}
+}
+
 func TestText_FrequentMistakeTakesOneLine(t *testing.T) {
 	duplicates := slip{nodesFile, `"name": "n1",`, strings.Repeat(`"name": "n1",`, 6)}
 	out := printResult(t, "text", page.Options{}, checkWithSlips(t, duplicates))
