@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -123,7 +124,13 @@ func isEncryptedEvidence(fsys fs.FS, name string) bool {
 	}
 	exists := func(name string) bool { _, err := fs.Stat(fsys, name); return err == nil }
 	entries, _ := fs.ReadDir(fsys, extracted) // without such a folder, there are no entries
-	return !exists(original) && !exists(plain) && len(entries) == 0
+	return !exists(original) && !exists(plain) && lists.All(entries, isPlaceholder)
+}
+
+// isPlaceholder reports whether entry is a hidden file, such as .gitkeep, or a README. A repository
+// often keeps these in a folder into which an archive has yet to be extracted.
+func isPlaceholder(entry fs.DirEntry) bool {
+	return strings.HasPrefix(entry.Name(), ".") || strings.HasPrefix(strings.ToUpper(entry.Name()), "README")
 }
 
 // isAlteredArchive is archives.IsAltered for source, which starts with head. Any amount of output may

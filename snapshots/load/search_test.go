@@ -115,6 +115,8 @@ func TestFind_ReportsEncryptedFileOnlyIfEvidenceIsMissing(t *testing.T) {
 		"a signed archive":       {fileTree{"c/p.tar.gz.asc": "x", "c/p.tar.gz": archive}, false},
 		"an extracted archive":   {fileTree{"c/p.tar.gz.gpg": "x", "c/p/doc": smallNodes}, false},
 		"a failed extraction":    {fileTree{"c/p.tar.gz.gpg": "x", "c/p": emptyDir}, true},
+		"a folder kept for Git":  {fileTree{"c/p.tar.gz.gpg": "x", "c/p/.gitkeep": ""}, true},
+		"a folder with a README": {fileTree{"c/p.tar.gz.gpg": "x", "c/p/README.md": "x"}, true},
 		"another name decrypted": {fileTree{"c/p.tar.gz.gpg": "x", "c/q.tar.gz": archive}, true},
 		"in a metadata folder":   {fileTree{"c/p/metadata/nodes_config.json.age": "x"}, true},
 	} {
