@@ -286,6 +286,11 @@ func TestGoldenCheck_AdviceForAddedAndRenamedFixtures(t *testing.T) {
 			both + "rm a; new b/prod; new b/incident", "",
 			"mkdir -p goldens/b; mv goldens/a/incident goldens/b/incident; mv goldens/a/prod goldens/b/prod",
 		},
+		"two folders renamed, whose fixtures have one name": {
+			"new a/eu/prod; old a/us/prod; accept; rm a; new a/1/prod; old a/2/prod", "",
+			"mkdir -p goldens/a/1; mv goldens/a/eu/prod goldens/a/1/prod; " +
+				"mkdir -p goldens/a/2; mv goldens/a/us/prod goldens/a/2/prod",
+		},
 		"one renamed and one added": {
 			both + "rm a/incident; old a/1; new a/2", "", "mv goldens/a/incident goldens/a/2",
 		},
