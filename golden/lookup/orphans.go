@@ -105,16 +105,15 @@ func (s *Search) capturesOfSameCluster(
 // leaves the choice to the user, because the copy replaces a baseline.
 func (s *Search) adviseOnBaseline(name string, captures []string) string {
 	current := golden.Store{Dir: s.Store.Dir}.BaselineName(captures[0]) // it may just have been written
-	target, others := s.DisplayPath(current), ""
+	advice := ".\nIf that capture was renamed, replace its golden file like this, and check again:\n  " +
+		s.formatTransfer("cp", name, s.DisplayPath(current))
 	if len(captures) > 1 {
-		target, others = "ITS-GOLDEN-FILE", " (or of "+wording.Count(len(captures)-1, "more capture")+")"
+		advice = " (or of " + wording.Count(len(captures)-1, "more capture") + ").\n" +
+			"If one was renamed, copy the old file over its golden file, and check again."
 	}
-	return fmt.Sprintf("%v is never pruned:\nit may be the baseline of %v%s.\n"+
-		"If %s was renamed, replace its golden file like this, and check again:\n  %s\n"+
+	return fmt.Sprintf("%v is never pruned:\nit may be the baseline of %v%s\n"+
 		"Then, or if nothing was renamed, delete the old file by hand:\n  %s",
-		s.displayFile(name), text.Untrusted(captures[0]), others,
-		wording.Plural(len(captures), "that capture", "one of them"), s.formatTransfer("cp", name, target),
-		s.RemoveCommand(name))
+		s.displayFile(name), text.Untrusted(captures[0]), advice, s.RemoveCommand(name))
 }
 
 // RemoveCommand returns the shell command that deletes the named golden files.
