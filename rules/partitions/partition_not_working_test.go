@@ -52,6 +52,28 @@ func TestPartitionNotWorking_LoggedErrorSelectsRemediation(t *testing.T) {
 	}
 }
 
+// The end of a long log does not say which node wrote it, so no step can be about that node.
+func TestPartitionNotWorking_NamelessLogPutsNoNodeInRemediation(t *testing.T) {
+	for name, reason := range map[string]serverlog.Reason{"disk full": serverlog.ReasonDiskFull, "unknown reason": ""} {
+		t.Run(name, func(t *testing.T) {
+			addError := func(s *evidence.Capture) {
+				logged(serverlog.Message{Kind: serverlog.ProcessorFailed, Reason: reason, Quote: "the quote"})(s)
+				s.UnresolvedErrors[len(s.UnresolvedErrors)-1].Process.Node.ID = 0
+			}
+			findings := ruletest.FindingsWithChange(t, PartitionNotWorking, "partition-not-working/starting", addError)
+			finding := onlyFinding(t, findings)
+			if !ruletest.HasAction(finding, actions.FixReplicaError) {
+				t.Errorf("the finding has the actions %v, want %s among them", finding.Actions, actions.FixReplicaError)
+			}
+			for _, action := range finding.Actions {
+				if slices.Contains(action.Args.Nodes, 0) {
+					t.Errorf("the action %s is about N0, which is no node", action.Kind)
+				}
+			}
+		})
+	}
+}
+
 // No partition starts. All nodes record Restate 1.7.12, and the capture has no cluster marker.
 func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 	newer := cluster.Release{Major: 1, Minor: 8, Patch: 1}

@@ -41,8 +41,9 @@ func AddLogEvidence(pass *diagnosis.Pass, finding *lint.Finding, node cluster.No
 	writer := pass.Capture.WriterOf(logged)
 	since := logged.Time.UTC().Format(time.DateTime)
 	source := "A server log"
+	var writers []cluster.NodeID // empty if the log does not identify its node
 	if writer != 0 {
-		source = "The server log of " + writer.String()
+		source, writers = "The server log of "+writer.String(), []cluster.NodeID{writer}
 	}
 	sentence := fmt.Sprintf("%s shows the cause, since %s UTC: %v.", source, since, cause)
 	finding.Why = strings.TrimSpace(sentence + " " + finding.Why)
@@ -58,14 +59,14 @@ func AddLogEvidence(pass *diagnosis.Pass, finding *lint.Finding, node cluster.No
 		})
 	case logged.Reason == serverlog.ReasonForeignSnapshots:
 		finding.Actions = actions.List{{Kind: actions.ChangeSnapshotDestination}}
-	case logged.Reason == serverlog.ReasonDiskFull:
+	case logged.Reason == serverlog.ReasonDiskFull && writer != 0:
 		finding.Actions = actions.FreeDiskSpace.UnlessEmpty(message.Nodes(writer))
 	case logged.Reason == serverlog.ReasonNewerMetadata:
 		finding.Actions = actions.List{{Kind: actions.UndoDowngrade}}
 	case partition != nil:
 		finding.Actions = actions.FixReplicaError.UnlessEmpty(message.Args{
 			Partitions: []cluster.PartitionID{*partition},
-			Nodes:      []cluster.NodeID{writer},
+			Nodes:      writers,
 		})
 	}
 }
