@@ -45,6 +45,8 @@ func TestFindProhibitions_Decisions(t *testing.T) {
 		{"the network may be split", nil, onN1(actions.ProbeNodes), outcome{forbidden, forbidden, false}},
 		{"the host of a node is off", given.HostOff(5), onN1(actions.Inspect), outcome{forbidden, forbidden, false}},
 		{"that node is drained", all(given.HostOff(5), readOnly, standby), probeN5, outcome{}},
+		{"that, and N2 is no worker", all(given.HostOff(5), readOnly, standby, given.LacksRole(cluster.RoleWorker, 2)),
+			probeN5, outcome{"", forbidden, false}},
 		{"it still votes", all(given.HostOff(5), readOnly), probeN5, outcome{forbidden, forbidden, false}},
 		{"it still takes records", all(given.HostOff(5), standby), probeN5, outcome{forbidden, forbidden, false}},
 		{"another host is off too", all(given.HostOff(4, 5), readOnly, standby), probeN5, outcome{forbidden, forbidden, false}},
