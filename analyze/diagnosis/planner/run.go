@@ -458,7 +458,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 // skipped those steps. prerequisites are indexes in r.done.
 func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []cluster.NodeID) {
 	entry := definitionOf(action.Kind)
-	started := lists.Filter(r.model.repaired, r.model.status.IsUnresponsive)
+	started := r.model.startedNodes()
 	appliesIfStartFails := entry.isFallback || entry.givesUpDisk && lists.Overlap(action.Args.Nodes, started)
 	if len(started) == 0 || appliesIfStartFails || entry.isPassive {
 		return nil
@@ -472,6 +472,11 @@ func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []c
 		needed = lists.SortedUnion(needed, r.done[i].before.neededStarts)
 	}
 	return needed
+}
+
+// startedNodes returns, in ascending order, the unresponsive nodes that earlier steps have started.
+func (m *model) startedNodes() []cluster.NodeID {
+	return lists.Filter(m.repaired, m.status.IsUnresponsive)
 }
 
 // originOf returns the origin of the step for action, as far as it is known before recordStage.

@@ -76,8 +76,8 @@ func (d *definition) addChecks(model *model, step *actions.Step, args *message.A
 }
 
 // addStartCheck makes the operator confirm, before step, that the nodes which earlier steps have
-// started are up. needed is the result of run.neededStarts. The function does nothing if that list is
-// empty, or if the step already asks whether all nodes are up.
+// started are up. needed lists those nodes. The function does nothing if that list is empty, or if
+// the step already asks whether all nodes are up.
 //
 // Every such step gets a check of its own, because it may be printed far below the start, and be
 // taken much later. Measured with Restate 1.8.1: while a log server was still down, a command that
@@ -93,7 +93,7 @@ func (d *definition) addStartCheck(step *actions.Step, needed []cluster.NodeID) 
 		command: statusCommand,
 		outcome: "If not, skip this step.",
 	}
-	if lists.Overlap(d.requires, requires(logsCanBeSealed, writableLogsCanBeSealed)) {
+	if !d.usesStartedNodes && lists.Overlap(d.requires, requires(logsCanBeSealed, writableLogsCanBeSealed)) {
 		check.outcome = "If not, skip this step: it would begin a seal that cannot finish, which stops the log."
 	}
 	step.Checks = append(step.Checks, actions.StartsSucceeded)

@@ -18,6 +18,7 @@ import (
 func TestPlan_ChecksTheStartsThatAStepNeeds_Decisions(t *testing.T) {
 	var (
 		move     = actions.MoveLogWrites.For(message.Logs(0))
+		spread   = actions.UseAllLogServers.For(message.Logs(0))
 		trim     = actions.TrimLogs.For(message.Args{Logs: []cluster.LogID{0}, Partitions: []cluster.PartitionID{0}})
 		lower    = actions.LowerLogReplication.For(message.Args{Replication: cluster.Replication{Node: 1}})
 		replace  = actions.ReplaceLostNode.For(message.Nodes(3, 4))
@@ -35,6 +36,7 @@ func TestPlan_ChecksTheStartsThatAStepNeeds_Decisions(t *testing.T) {
 		{"a seal that the other members can finish", given.Down(5), move, false},
 		{"a seal that needs the started members", given.All(twoOf4, given.Down(3, 4)), move, true},
 		{"the same with their hosts off", given.All(twoOf4, given.HostOff(3, 4)), move, true},
+		{"a seal that adds the started node to the nodeset", given.Down(5), spread, true},
 		{"a new replication, which seals all logs", given.All(twoOf4, given.Down(3, 4)), lower, true},
 		{"a trim that needs the started member", given.All(given.SealedOn(1, 5), given.Down(5)), trim, true},
 		{"a trim that has a write quorum", given.All(given.SealedOn(1, 2, 5), given.Down(5)), trim, false},
@@ -64,6 +66,16 @@ func TestNeededStarts_IncludesThoseOfPrerequisites(t *testing.T) {
 	move := queuedAction{Action: actions.MoveLogWrites.For(message.Logs(0))}
 	if got, want := r.neededStarts(move, []int{0}), (nodeList{5}); !slices.Equal(got, want) {
 		t.Errorf("neededStarts() = %v, want %v", got, want)
+	}
+}
+
+// The steps of a fixed procedure have no preconditions from which a check could be derived.
+func TestCatalog_SealAfterStandInChecksThatItIsUp(t *testing.T) {
+	action := actions.MoveOffStandIn.For(message.Args{Nodes: nodeList{5}, Logs: []cluster.LogID{0}})
+	step := definitionOf(action.Kind).instantiate(modelOf(t, given.Removed(5), nil), &action)
+	got := lists.Map(step.Preconditions, func(check actions.Instruction) string { return check.Text.String() })
+	if want := "Check that the stand-in is still up."; !slices.Contains(got, want) {
+		t.Errorf("the step has the checks %q, want %q among them", got, want)
 	}
 }
 
