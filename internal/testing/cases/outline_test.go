@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/documents"
 )
 
 // Each step but the recheck has a problem, and in each branch, each error has a step or says why not.
@@ -105,12 +104,9 @@ func checkLettersAreTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
 
 // awaitsIntactExports reports whether the only step for all problems is to replace damaged exports.
 func awaitsIntactExports(r *checkedCapture) bool {
-	isDamage := func(gap documents.Gap) bool { // as opposed to a value of a later release
-		return gap.IsUnreadable() && (gap.Cause != documents.Undecodable || gap.Flaw.IsDefect())
-	}
 	steps := slices.Concat(r.Steps, r.LaterSteps)
-	return r.Snapshot.Origin.HasOnlyExports() && slices.ContainsFunc(r.Snapshot.Gaps, isDamage) &&
-		r.Snapshot.HasDamagedTopology() && len(steps) == 1 && steps[0].Action == actions.CaptureNodesets
+	return len(r.Mistakes()) > 0 && r.Snapshot.HasDamagedTopology() &&
+		len(steps) == 1 && steps[0].Action == actions.CaptureNodesets
 }
 
 var quotedCommand = regexp.MustCompile("`restate[^`]*`")

@@ -79,6 +79,9 @@ func checkSeverityIsTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
 	for _, output := range format.Formats() {
 		printed := reportWithSeverities(t, r, output.Name)
 		for _, f := range causes {
+			if output.Name == "line" && r.RepeatsMistake(&f) { // each mistake has a line of its own instead
+				f.Rule, f.Severity = "unreadable", lint.Error
+			}
 			if !severityReaders[output.Name](printed, &f) {
 				t.Errorf("the format %s does not have %s as %v", output.Name, f.Fingerprint, f.Severity)
 			}
