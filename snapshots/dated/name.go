@@ -41,7 +41,7 @@ const (
 // several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false if name
 // has no date.
 func Parse(name string) (parsed Name, ok bool) {
-	matches := datePattern.FindAllStringSubmatchIndex(name, -1)
+	matches := datePattern.FindAllStringSubmatchIndex(withoutHashes(name), -1)
 	if matches == nil {
 		return parsed, false
 	}
@@ -82,6 +82,25 @@ func Parse(name string) (parsed Name, ok bool) {
 		Precision: precision,
 		HasZone:   field("zone") != "" || field("utc") != "",
 	}, true
+}
+
+// longWordPattern matches a separator and a word that is long enough to be a commit hash.
+var longWordPattern = regexp.MustCompile(`[-_.][[:alnum:]]{7,}`)
+
+// withoutHashes replaces each commit hash after the first date in name by as many spaces. Otherwise,
+// "20261230-0341e7c" would be read as 03:41. A word that has only digits does not count as a hash.
+func withoutHashes(name string) string {
+	date := datePattern.FindStringSubmatchIndex(name)
+	if date == nil {
+		return name
+	}
+	endOfDay := date[2*datePattern.SubexpIndex("day")+1]
+	return name[:endOfDay] + longWordPattern.ReplaceAllStringFunc(name[endOfDay:], func(word string) string {
+		if strings.Trim(word[1:], "0123456789abcdef") != "" || !strings.ContainsAny(word, "abcdef") {
+			return word
+		}
+		return strings.Repeat(" ", len(word))
+	})
 }
 
 // HasDate reports whether Parse succeeds for name.

@@ -64,6 +64,22 @@ func TestParse_TellsOffsetsFromOtherSuffixes(t *testing.T) {
 	}
 }
 
+func TestParse_HashIsNotATime(t *testing.T) {
+	for name, want := range map[string]string{
+		"prod-20261230-0341e7c":             "2026-12-30 00:00:00",
+		"prod-20261230-0341e7c_eu":          "2026-12-30 00:00:00",
+		"prod-20261230-2358-0341e7c":        "2026-12-30 23:58:00",
+		"prod-20261230-120000-f20190312abc": "2026-12-30 12:00:00",
+		"prod-20261230-120000123":           "2026-12-30 12:00:00",
+		"prod-20261230-120000UTC":           "2026-12-30 12:00:00",
+		"prod-20261230a":                    "2026-12-30 00:00:00",
+	} {
+		if got, _ := Parse(name); got.Time.Format(time.DateTime) != want {
+			t.Errorf("Parse(%q).Time = %v, want %s", name, got.Time, want)
+		}
+	}
+}
+
 func TestParse_OffsetDoesNotChangeTheSeries(t *testing.T) {
 	local, _ := Parse("prod-20261231T0529+0530_eu")
 	utc, _ := Parse("prod-20261231T0529Z_eu")
