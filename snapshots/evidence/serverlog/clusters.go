@@ -18,6 +18,8 @@ type Join struct {
 	Cluster     string
 	// Name is the node name, and Address the advertised host and port. Either may be empty.
 	Name, Address string
+	// IsFounding is true for the first start in a new cluster.
+	IsFounding bool
 }
 
 // Joins returns the joins in a log that has not been merged, in the order of time. It omits those
@@ -34,7 +36,8 @@ func (l *Log) Joins() (joins []Join) {
 		if i > 0 && messages[i-1].Kind == ServerStarting {
 			m.Time = messages[i-1].Time
 		}
-		joins = append(joins, Join{m.Time, cluster.Fingerprint(m.Number), m.Process.Cluster, m.Process.Name, m.Subject})
+		joins = append(joins,
+			Join{m.Time, cluster.Fingerprint(m.Number), m.Process.Cluster, m.Process.Name, m.Subject, m.IsFounding})
 	}
 	return joins
 }
@@ -53,28 +56,85 @@ func (l *Log) fingerprintAt(at Time) (fingerprint cluster.Fingerprint) {
 // maxClusterChanges limits how often SplitByCluster cuts one log. Only the latest changes count.
 const maxClusterChanges = 64
 
+// maxClusters is the number of clusters beyond which SplitByCluster cuts no log, because callers
+// compare each cluster with all others.
+const maxClusters = 1 << 10
+
 // SplitByCluster cuts logs wherever their server starts as a member of another cluster, as it does
 // on an empty volume, and sets the Fingerprint of each part. The other files of a server also count,
-// so a rotated file or standard error gets the fingerprint that the server had at that time. The
-// logs of a server that was in only one cluster are returned unchanged. Call it before [Merge].
+// so a rotated file or standard error gets the fingerprint that the server had at that time.
+//
+// A server logs its fingerprint only when it starts, which may be weeks before its log begins. Such
+// a log is still cut if the logs show that the next cluster was created later: see Log.Precedes.
+//
+// Call SplitByCluster before [Merge].
 func SplitByCluster(logs []*Log) (parts []*Log) {
+	changesIn := make(map[*Log][]Join)
+	foundedAt := make(map[cluster.Fingerprint]Time) // 0 if the logs lack the first start of a cluster
+	for _, log := range logs {
+		changesIn[log] = clusterChanges(log.Joins())
+		for _, join := range changesIn[log] {
+			at := foundedAt[join.Fingerprint]
+			if join.IsFounding {
+				at = min(cmp.Or(at, forever), join.Time)
+			}
+			foundedAt[join.Fingerprint] = at
+		}
+	}
+	if len(foundedAt) > maxClusters {
+		return logs
+	}
 	for _, files := range lists.GroupBy(logs, (*Log).serverKey) {
-		joins := lists.Map(files, (*Log).Joins)
-		if len(files) > maxComparedLogs || len(clusterChanges(slices.Concat(joins...))) < 2 {
+		if len(files) > maxComparedLogs {
 			parts = append(parts, files...)
 			continue
 		}
+		firstWork := lists.Map(files, (*Log).firstWork)
 		for _, log := range files {
-			var ofServer []Join
+			var changes []Join
+			memberSince := forever
 			for i, other := range files {
 				if other == log || !other.overlaps(log) { // a server writes one file at a time
-					ofServer = append(ofServer, joins[i]...)
+					changes, memberSince = append(changes, changesIn[other]...), min(memberSince, firstWork[i])
 				}
 			}
-			parts = append(parts, log.splitAt(clusterChanges(ofServer))...)
+			changes = clusterChanges(changes)
+			switch {
+			case len(changes) == 0:
+				part := *log
+				part.Precedes = nextFounding(foundedAt, memberSince)
+				parts = append(parts, &part)
+			case memberSince < min(changes[0].Time, foundedAt[changes[0].Fingerprint]):
+				parts = append(parts, log.splitAt(slices.Insert(changes, 0, Join{}))...)
+			default:
+				parts = append(parts, log.splitAt(changes)...)
+			}
 		}
 	}
 	return parts
+}
+
+// firstWork returns the time of the first message that only a member of a cluster can write, because
+// it is about a partition or a peer. The result is forever if l contains no such message.
+func (l *Log) firstWork() Time {
+	first := forever
+	for i := range l.Messages {
+		if m := &l.Messages[i]; m.Kind.IsPartitionWork() || m.Kind == ProcessorStopped || m.Peer.Generation != 0 {
+			first = min(first, m.Time)
+		}
+	}
+	return first
+}
+
+// nextFounding returns the time and the fingerprint of the first cluster that was created after the
+// given time, or nil if there is none.
+func nextFounding(foundedAt map[cluster.Fingerprint]Time, after Time) (next *Join) {
+	for fingerprint, at := range foundedAt {
+		if at > after && (next == nil || cmp.Or(cmp.Compare(at, next.Time), cmp.Compare(fingerprint, next.Fingerprint)) < 0) {
+			next = &Join{Time: at, Fingerprint: fingerprint}
+		}
+	}
+	return next
 }
 
 // clusterChanges returns the first of joins, and each later one whose cluster differs from that of
@@ -86,10 +146,12 @@ func clusterChanges(joins []Join) []Join {
 }
 
 // splitAt returns a part of l for each of changes during which l has lines. Lines that precede all
-// changes belong to the first part.
+// changes belong to the first part. The first change is the zero value if its cluster is unknown.
 func (l *Log) splitAt(changes []Join) (parts []*Log) {
-	if len(changes) == 0 {
-		return []*Log{l}
+	if len(changes) == 1 {
+		whole := *l
+		whole.Fingerprint = changes[0].Fingerprint
+		return []*Log{&whole}
 	}
 	var from Time
 	for i, change := range changes {
@@ -100,6 +162,9 @@ func (l *Log) splitAt(changes []Join) (parts []*Log) {
 		if lines := l.linesBetween(from, until-1); len(lines) > 0 {
 			part := *l
 			part.Fingerprint, part.lineTimes = change.Fingerprint, slices.Clip(lines)
+			if change.Fingerprint == 0 {
+				part.Precedes, part.ownNodeID = &changes[i+1], 0 // its id in the next cluster may differ
+			}
 			part.FirstTime, part.LastTime = lines[0], lines[len(lines)-1]
 			part.Messages = lists.Filter(l.Messages, func(m Message) bool { return from <= m.Time && m.Time < until })
 			part.ownNodeID = part.nodeIDAt(until)

@@ -19,6 +19,16 @@ func runIn(fingerprint, first, last int) string {
 		excerpt(first+1, first+1, ".123456", join) + routineLines(first+2, last)
 }
 
+// founding is like runIn, for the first start in a new cluster.
+func founding(fingerprint, first, last int) string {
+	return strings.Replace(runIn(fingerprint, first, last), " cluster_f", " nodes_config_version=v2 cluster_f", 1)
+}
+
+// leading returns the log of a process that started earlier, and wins an election at the second first.
+func leading(first, last int) string {
+	return excerpt(first, first, ".654321", "Processor became leader of epoch e3 partition_id=0") + routineLines(first+1, last)
+}
+
 func routineLines(first, last int) string {
 	return excerpt(first, last, ".123456", "an unknown message")
 }
@@ -44,6 +54,22 @@ func TestSplitByCluster_Decisions(t *testing.T) {
 		{"a later copy lacks the old start",
 			[][2]string{{"b/n1.log", routineLines(4, 9) + runIn(8, 11, 19)}, {"a/n1.log", runIn(7, 1, 5)}},
 			[]string{"7: 1-9", "8: 11-19"}},
+		{"a rotated file lacks a start", [][2]string{{"n1.log", routineLines(6, 9)}, {"n1.log.1", runIn(7, 1, 5)}},
+			[]string{"7: 1-5", "7: 6-9"}},
+		{"a restart, and the earlier start is missing", [][2]string{{"n1.log", leading(1, 9) + runIn(8, 11, 19)}},
+			[]string{"8: 1-19"}},
+		{"an empty volume, and the old start is missing", [][2]string{{"n1.log", leading(1, 9) + founding(8, 11, 19)}},
+			[]string{"0: 1-9 before 8", "8: 11-19"}},
+		{"a server waits for the provisioning", [][2]string{{"n1.log", routineLines(1, 9) + founding(8, 11, 19)}},
+			[]string{"8: 1-19"}},
+		{"another server creates the cluster",
+			[][2]string{{"n1.log", founding(8, 11, 19)}, {"n2.log", leading(1, 9) + runIn(8, 21, 29)}},
+			[]string{"0: 1-9 before 8", "8: 11-19", "8: 21-29"}},
+		{"another server stays in the old cluster", [][2]string{{"n1.log", founding(8, 11, 19)}, {"n2.log", strings.ReplaceAll(leading(1, 15), ".123456", ".654321")}},
+			[]string{"0: 1-15 before 8", "8: 11-19"}},
+		{"another server restarts in the new cluster",
+			[][2]string{{"n1.log", founding(8, 1, 3)}, {"n2.log", leading(5, 9) + runIn(8, 13, 19)}},
+			[]string{"8: 1-3", "8: 5-19"}},
 		{"two servers have similar file names",
 			[][2]string{{"restate.eu.log", runIn(7, 1, 19)}, {"restate.us.log", runIn(8, 5, 15)}},
 			[]string{"7: 1-19", "8: 5-15"}},
@@ -61,6 +87,9 @@ func TestSplitByCluster_Decisions(t *testing.T) {
 			for _, part := range SplitByCluster(logs) {
 				description := fmt.Sprintf("%d: %d-%d", uint64(part.Fingerprint),
 					part.FirstTime.UTC().Second(), part.LastTime.UTC().Second())
+				if part.Precedes != nil {
+					description += fmt.Sprint(" before ", uint64(part.Precedes.Fingerprint))
+				}
 				if part.IsStderrOnly() {
 					description += " (warnings)"
 				}
@@ -71,5 +100,19 @@ func TestSplitByCluster_Decisions(t *testing.T) {
 				t.Errorf("SplitByCluster() mismatch (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestSplitByCluster_LimitsTheNumberOfClusters(t *testing.T) {
+	var logs []*Log
+	for i := range maxClusters {
+		read, err := Read(text.FromBytes(fmt.Sprintf("n%d.log", i), []byte(runIn(2*i+1, 1, 3)+runIn(2*i+2, 5, 7))))
+		if err != nil {
+			t.Fatal(err)
+		}
+		logs = append(logs, read...)
+	}
+	if got := len(SplitByCluster(logs)); got != len(logs) {
+		t.Errorf("SplitByCluster() returned %d parts, want the %d logs uncut", got, len(logs))
 	}
 }

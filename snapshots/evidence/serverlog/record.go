@@ -155,6 +155,7 @@ func (r record) decodeDetails(pattern *messagePattern, message *Message) bool {
 			Cluster: r.nameField("cluster_name"),
 		}
 		message.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
+		message.IsFounding = r.wordField("nodes_config_version") == "v2"
 	case RolesStarted:
 		roles, _, isWhole := strings.Cut(r.valueAfter(pattern.prefix), "] were started")
 		message.LacksWorkerRole = isWhole && !strings.Contains(roles, "worker")

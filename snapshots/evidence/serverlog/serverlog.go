@@ -23,6 +23,11 @@ type Log struct {
 	// Fingerprint distinguishes clusters with the same name. It is 0 if the log does not contain
 	// it. Of several, it is the last one: see [SplitByCluster].
 	Fingerprint cluster.Fingerprint
+	// Precedes is set by [SplitByCluster] if Fingerprint is 0, and the server was already a member of
+	// some cluster before another one was created. The log cannot belong to that newer cluster.
+	// Precedes is the server's own join of the newer cluster. If the server never joined it, only the
+	// Time and the Fingerprint are set.
+	Precedes *Join
 	// Lines counts the parsed messages, known or not. Warnings counts those at level WARN or ERROR.
 	// Both are lower bounds if [Append] has joined copies that each have lines of their own.
 	Lines, Warnings int
@@ -235,6 +240,10 @@ type Message struct {
 	Kind  Kind
 	// LacksWorkerRole is true if a RolesStarted message lists all roles, and worker is not among them.
 	LacksWorkerRole bool
+	// IsFounding is true if a JoinedCluster message is from the first start in a new cluster.
+	// Provisioning writes version 1 of the nodes configuration, and every start raises that version,
+	// so only the first start logs version 2.
+	IsFounding bool
 	// Segments is the least number of segments that log ID has had according to the message, or 0
 	// if the message names no segment. AppendWaveFailed and SegmentSealed concern the last of them.
 	Segments uint32
