@@ -464,6 +464,8 @@ type discontinuity struct {
 	rewound []cluster.LogID
 	// logged is restore.evidence if the server logs show a restore, and otherwise empty.
 	logged string
+	// replaced is the earlier of the two clusters if the input goes on with another one, or else nil.
+	replaced *clusterInputs
 	// undoes is set if the series returns to an earlier cluster. It is where that was replaced.
 	undoes *discontinuity
 }
@@ -506,7 +508,11 @@ func (d *discontinuity) isRewind() bool { return len(d.rewound) > 0 || d.logged 
 // dateByLogs gives d, a restore that captures show, the time and the evidence of the same restore in
 // the server logs, if they show it. That makes the two one incident. It returns d.
 func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
-	for _, r := range startingBetween(h.logs.restores, d.when.Earliest, d.when.interval().end()+second) {
+	restores := h.logs.restores
+	if d.when.Latest != 0 { // captures without dates are ordered by their versions, which a restore confuses
+		restores = startingBetween(restores, d.when.Earliest, d.when.Latest+second)
+	}
+	for _, r := range restores {
 		if !h.isRestoreTold[r.at] {
 			h.isRestoreTold[r.at], d.when, d.logged = true, exactly(r.at), r.evidence
 			break

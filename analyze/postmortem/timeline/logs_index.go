@@ -26,8 +26,8 @@ type logIndex struct {
 	registeredAt   map[nodeStart]Time
 	mayOmitLeaders bool // some server runs a release that may not log its leaders
 	unidentified   unidentifiedLogs
-	clockLeads     map[*serverlog.Process]Time // the ClockLead of the log of each process
-	restores       []restore                   // in order
+	logOf          map[*serverlog.Process]*serverlog.Log
+	restores       []restore // in order
 }
 
 // unidentifiedLogs describes the server logs whose node is not known.
@@ -85,7 +85,7 @@ func indexLogs(logs []*serverlog.Log) *logIndex {
 		byKind:       make(messagesByKind),
 		byPartition:  make(map[uint32][]message),
 		sealsByLog:   make(map[uint32][]message),
-		clockLeads:   make(map[*serverlog.Process]Time),
+		logOf:        make(map[*serverlog.Process]*serverlog.Log),
 		registeredAt: make(map[nodeStart]Time),
 	}
 	for _, log := range logs {
@@ -135,7 +135,7 @@ func (ix *logIndex) addLog(log *serverlog.Log) {
 		}
 	}
 	for _, p := range log.Processes {
-		ix.clockLeads[p] = log.ClockLead
+		ix.logOf[p] = log
 		if p.LastTime < ix.droppedBefore {
 			continue
 		}

@@ -52,15 +52,26 @@ func (ix *logIndex) findRestores() (restores []restore) {
 //
 // Two processes of one node are compared by their timestamps as written, because clock skew may have
 // been corrected in only some files of that node.
+//
+// The result is also false for two servers that have one node id but different names, and for
+// processes with different cluster names. They may be of unrelated clusters without fingerprints.
 func (ix *logIndex) isOfLaterProcess(m, earlier message) bool {
-	if earlier.Message == nil || !m.Process.HasStart {
+	if earlier.Message == nil {
 		return false
 	}
-	pause := m.Process.FirstTime - earlier.Process.LastTime
-	if m.Process.Node.ID == earlier.Process.Node.ID {
-		pause += ix.clockLeads[m.Process] - ix.clockLeads[earlier.Process]
+	p, q := m.Process, earlier.Process
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	if differ(p.Cluster, q.Cluster) || p.Node.ID == q.Node.ID && differ(p.Name, q.Name) {
+		return false
 	}
-	return pause > 0
+	if ix.logOf[p].Interleaved { // a "process" is then the time between two starts of any servers
+		return p != q && m.Time > earlier.Time+second
+	}
+	pause := p.FirstTime - q.LastTime
+	if p.Node.ID == q.Node.ID {
+		pause += ix.logOf[p].ClockLead - ix.logOf[q].ClockLead
+	}
+	return p.HasStart && pause > 0
 }
 
 // isVictory reports whether the writer of m won the election for the leader epoch m.Number.
@@ -72,12 +83,16 @@ func (m message) isVictory() bool {
 // had been won before, or with a lower epoch than its own node had won. A lower epoch than that
 // of another node proves nothing, because the clock of that node may be behind.
 func (ix *logIndex) findFallenEpochs() (signs []restore) {
+	type victory struct {
+		epoch uint64
+		kind  serverlog.Kind // a leader logs the beginning and the end of its takeover
+	}
 	for id, messages := range lists.SortedEntries(ix.byPartition) {
 		lastOfNode := make(map[cluster.NodeID]message)
-		lastOfEpoch := make(map[uint64]message)
+		lastOfEpoch := make(map[victory]message)
 		for _, m := range lists.Filter(messages, message.isVictory) {
 			node := m.Process.Node.ID
-			earlier := lastOfEpoch[m.Number]
+			earlier := lastOfEpoch[victory{m.Number, m.Kind}]
 			if own := lastOfNode[node]; node != 0 && ix.isOfLaterProcess(m, own) && own.Number >= m.Number {
 				earlier = own
 			}
@@ -85,7 +100,7 @@ func (ix *logIndex) findFallenEpochs() (signs []restore) {
 				signs = append(signs,
 					newRestore(earlier, m, "leader epoch", fmt.Sprint("partition ", id), earlier.Number, m.Number))
 			}
-			lastOfNode[node], lastOfEpoch[m.Number] = m, m
+			lastOfNode[node], lastOfEpoch[victory{m.Number, m.Kind}] = m, m
 		}
 	}
 	return signs
@@ -103,7 +118,7 @@ func (ix *logIndex) findFallenGenerations() (signs []restore) {
 	for _, m := range ix.byKind[serverlog.JoinedCluster] {
 		node, earlier := m.Process.Node, previous[m.Process.Node.ID]
 		previous[node.ID] = m
-		if !ix.isOfLaterProcess(m, earlier) || m.Process.Name != earlier.Process.Name {
+		if !ix.isOfLaterProcess(m, earlier) {
 			continue
 		}
 		was, is := uint64(earlier.Process.Node.Generation), uint64(node.Generation)

@@ -10,6 +10,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A server that starts on an empty volume creates a cluster with the old name and a new fingerprint.
@@ -23,22 +24,60 @@ type succession struct {
 	// hasNamesake is true if another cluster has the same name, and the input does not show whether
 	// one of the two replaced the other.
 	hasNamesake bool
-	// succeededAt is the latest time at which a cluster of the same name was first seen, or 0.
+	// succeededAt is the latest time at which a cluster of the same name was first seen, or 0. It is
+	// endOfTime if the cluster was certainly replaced, because the clocks of the nodes may differ.
 	succeededAt Time
 }
 
 // A presence is when and on which nodes the input shows a cluster.
 type presence struct {
 	*clusterInputs
-	// sightings are the dated captures that identify the cluster, and a sample without a name for
-	// the beginning and for the end of each server log.
-	sightings []*Sample
-	// spans has the time from the first to the last of those captures, and the time of each log.
-	spans []Interval
+	// stays has one element for all dated captures together, and one for each server log.
+	stays []stay
 	// servers has the serverKey of each node that the cluster ever had. lastServers has those in its
 	// last capture or, without a capture, those that wrote its logs.
 	servers     map[string]bool
 	lastServers []string
+	// unnamed is the number of further nodes, which the logs mention only by their ids.
+	unnamed int
+	// foundedAt is when the cluster was created, or 0 if the logs do not show that.
+	foundedAt Time
+}
+
+// A stay is a period during which one source shows a cluster: its captures, or one server log.
+type stay struct {
+	// first and last stand for the two ends of the period. Those of a log have no name.
+	first, last sighting
+	// server is the serverKey of the writer of a log. It is "" if that is unknown, and for captures.
+	server string
+	// dates is the whole time that the names of the captures may stand for, if these names lack the
+	// seconds. Otherwise, it is the zero value.
+	dates Window
+	// isRough is true if the captures may have been taken well outside of the period, or anywhere in a
+	// long period: their names lack a time zone, or are all for the same minute, hour or day.
+	isRough bool
+}
+
+// A sighting is a sample together with its cluster.
+type sighting struct {
+	*Sample
+	cluster *clusterInputs
+}
+
+func (s stay) interval() Interval {
+	return Interval{From: s.first.taken.Earliest, To: s.last.taken.Latest}
+}
+
+// conflictsWith reports whether two stays overlap in time. The logs of two different servers are not
+// compared, because their clocks may differ, and because servers change their cluster one by one.
+func (s stay) conflictsWith(other stay) bool {
+	if s.first.cluster == other.first.cluster || s.server != other.server && s.server != "" && other.server != "" {
+		return false
+	}
+	if s.dates.isBounded() && other.dates.isBounded() { // as when both clusters are exported every day
+		return s.dates.interval().overlaps(other.dates.interval())
+	}
+	return s.interval().overlaps(other.interval())
 }
 
 // serverKey returns a key that is equal for nodes with the same name and the same address, in
@@ -59,63 +98,144 @@ func serverKeysOf(s *snapshots.Snapshot) []string {
 // newPresence returns the presence of c. If only server logs show the cluster, it also sets c.Name.
 func newPresence(c *clusterInputs) *presence {
 	p := &presence{clusterInputs: c, servers: make(map[string]bool)}
-	var captured Window
 	for _, s := range slices.SortedFunc(slices.Values(c.samples), compareSamples) {
 		for _, key := range s.servers {
 			p.servers[key], p.lastServers = true, s.servers
 		}
-		if s.isDated() && s.stamp.Identity != (statediff.Identity{}) {
-			p.sightings = append(p.sightings, s)
-			captured = captured.including(s.taken.Earliest, s.taken.Latest)
-		}
 	}
-	if captured.isBounded() {
-		p.spans = append(p.spans, captured.interval())
-	}
-	logged := &content{stamp: statediff.Stamp{Identity: c.Identity}}
+	p.addCaptures()
+	mentioned, joined := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)
 	for _, log := range c.logs {
-		span := Interval{From: log.FirstTime, To: log.LastTime}
-		for i, join := range log.Joins() {
-			if i == 0 { // earlier lines may be from a process of another cluster
-				span.From = join.Time
+		p.addLog(log)
+		for i := range log.Messages {
+			m := &log.Messages[i]
+			if m.Kind == serverlog.JoinedCluster {
+				mentioned[m.Process.Node.ID], joined[m.Process.Node.ID] = true, true
 			}
-			c.Name, p.servers[serverKey(join.Name, join.Address)] = cmp.Or(c.Name, join.Cluster), true
+			for _, id := range append([]cluster.NodeID{m.Peer.ID}, m.Nodes...) {
+				mentioned[id] = true
+			}
 		}
-		p.spans = append(p.spans, span)
-		p.sightings = append(p.sightings,
-			&Sample{content: logged, taken: exactly(span.From)}, &Sample{content: logged, taken: exactly(span.To)})
 	}
-	p.spans = sortAndMerge(p.spans)
+	delete(mentioned, 0)
 	if p.lastServers == nil {
-		p.lastServers = slices.Collect(maps.Keys(p.servers))
+		p.lastServers = slices.Sorted(maps.Keys(p.servers))
+		p.unnamed = max(0, len(mentioned)-max(len(joined), len(p.servers)))
 	}
+	slices.SortStableFunc(p.stays, func(a, b stay) int { return compareSightings(a.first, b.first) })
 	return p
 }
 
+// datedCaptures returns the captures that have a time and identify the cluster.
+func (c *clusterInputs) datedCaptures() []sighting {
+	samples := lists.Filter(c.samples, func(s *Sample) bool { return s.isDated() && s.stamp.Identity != (statediff.Identity{}) })
+	return lists.Map(samples, func(s *Sample) sighting { return sighting{s, c} })
+}
+
+// addCaptures adds the stay of the captures. It covers only the time at which the cluster certainly
+// existed. For exports named 2027-01-03 and 2027-01-04, that is the midnight between the two days.
+func (p *presence) addCaptures() {
+	captures := p.datedCaptures()
+	if len(captures) == 0 {
+		return
+	}
+	first := slices.MinFunc(captures, func(a, b sighting) int { return cmp.Compare(a.taken.Latest, b.taken.Latest) })
+	last := slices.MaxFunc(captures, compareSightings)
+	s := stay{first: first, last: first, isRough: first.mayBeLocal || last.mayBeLocal}
+	if first.taken.length() >= minute-second || last.taken.length() >= minute-second {
+		s.dates = Window{first.taken.Earliest, last.taken.Latest}
+	}
+	if from, to := first.taken.Latest, last.taken.Earliest; from <= to {
+		s.first.Sample, s.last.Sample = new(*first.Sample), new(*last.Sample)
+		s.first.taken, s.last.taken = exactly(from), exactly(to)
+	} else if s.dates.isBounded() {
+		s.isRough = true
+	}
+	p.stays = append(p.stays, s)
+}
+
+// addLog adds the stay of a log, and what its joins tell about the cluster.
+func (p *presence) addLog(log *serverlog.Log) {
+	from, server, joins := log.FirstTime, "", log.Joins()
+	if len(joins) > 0 { // earlier lines may be from a process of another cluster
+		from = joins[0].Time
+	} else if next := log.Precedes; next != nil && next.Name != "" { // a server keeps its configuration
+		joins = []serverlog.Join{{Cluster: next.Cluster, Name: next.Name, Address: next.Address}}
+	}
+	for _, join := range joins {
+		server = serverKey(join.Name, join.Address)
+		p.Name, p.servers[server] = cmp.Or(p.Name, join.Cluster), true
+		if join.IsFounding {
+			p.foundedAt = join.Time
+		}
+	}
+	logged := &content{stamp: statediff.Stamp{Identity: p.Identity}}
+	at := func(t Time) sighting { return sighting{&Sample{content: logged, taken: exactly(t)}, p.clusterInputs} }
+	p.stays = append(p.stays, stay{first: at(from), last: at(log.LastTime), server: server})
+}
+
+func compareSightings(a, b sighting) int { return compareSamples(a.Sample, b.Sample) }
+
 // startTime returns when the cluster was first seen, or 0 if its input has no time.
 func (p *presence) startTime() Time {
-	if len(p.spans) == 0 {
+	if len(p.stays) == 0 {
 		return 0
 	}
-	return p.spans[0].From
+	return p.stays[0].interval().From
+}
+
+// hasServers reports whether the cluster ever had each of the nodes with the given serverKeys.
+func (p *presence) hasServers(keys []string) bool {
+	return lists.All(keys, func(key string) bool { return p.servers[key] })
 }
 
 // hasServersOf reports whether p has all the last nodes of earlier, with the same names and addresses.
 // Some of them are not enough: if one node of three starts on an empty volume and creates a cluster of
-// its own, the other two go on serving the old one.
+// its own, the other two go on serving the old one. If the logs of some nodes are missing, p must at
+// least have as many nodes.
 func (p *presence) hasServersOf(earlier *presence) bool {
-	return len(earlier.lastServers) > 0 && lists.All(earlier.lastServers, func(key string) bool { return p.servers[key] })
+	return len(earlier.lastServers) > 0 && p.hasServers(earlier.lastServers) &&
+		len(p.servers)+p.unnamed >= len(earlier.lastServers)+earlier.unnamed
 }
 
-// overlaps reports whether p and other are different clusters that may have run at the same time.
-func (p *presence) overlaps(other *presence) bool {
-	return p != other && slices.ContainsFunc(p.spans, func(span Interval) bool {
-		return firstOverlap(other.spans, span) != nil
-	})
+// inSuccession returns the sightings of clusters with the same nodes as one series, or nil if two of
+// the clusters may have run at the same time.
+//
+// If one server has logged in all the clusters, its clock decides the order. The logs of the other
+// servers and the roughly dated captures are then left out, because they could confuse that order.
+func inSuccession(clusters []*presence) (series []sighting) {
+	stays := slices.Concat(lists.Map(clusters, func(p *presence) []stay { return p.stays })...)
+	if len(stays) > maxComparedStays {
+		return nil
+	}
+	clock := "" // the serverKey of that server
+	for _, s := range clusters[0].stays {
+		hasLog := func(p *presence) bool {
+			return slices.ContainsFunc(p.stays, func(other stay) bool { return other.server == s.server })
+		}
+		if clock == "" && lists.All(clusters, hasLog) {
+			clock = s.server
+		}
+	}
+	stays = lists.Filter(stays, func(s stay) bool { return clock == "" || !s.isRough })
+	for _, s := range stays {
+		if slices.ContainsFunc(stays, s.conflictsWith) {
+			return nil
+		}
+		if clock == "" || s.server == "" || s.server == clock {
+			series = append(series, s.first, s.last)
+		}
+	}
+	slices.SortStableFunc(series, compareSightings)
+	return series
 }
 
-// maxNamesakes limits the clusters of one name that are compared with each other.
-const maxNamesakes = 1 << 8
+// maxNamesakes limits the clusters of one name that are compared with each other, and
+// maxComparedStays their stays.
+const (
+	maxNamesakes     = 1 << 8
+	maxComparedStays = 1 << 12
+)
 
 // relateClusters sets the succession of each cluster. One cluster has replaced another if it
 // continues a series of captures with dated names. It also has if the two have the same name and
@@ -125,38 +245,31 @@ func relateClusters(clusters clusterList) {
 		return
 	}
 	all := lists.Map(clusters, newPresence)
-	owner := make(map[*Sample]*clusterInputs)
-	for _, p := range all {
-		for _, s := range p.sightings {
-			owner[s] = p.clusterInputs
-		}
-	}
-	inDatedSeries := lists.Filter(sightingsOf(all), func(s *Sample) bool { return s.pattern != "" })
-	series := lists.GroupBy(inDatedSeries, func(s *Sample) string { return s.pattern })
+	captures := slices.Concat(lists.Map(clusters, (*clusterInputs).datedCaptures)...)
+	captures = lists.Filter(captures, func(s sighting) bool { return s.pattern != "" })
+	slices.SortStableFunc(captures, compareSightings)
+	series := lists.GroupBy(captures, func(s sighting) string { return s.pattern })
 	identified := lists.Filter(all, func(p *presence) bool { return p.Name != "" && p.Fingerprint != "" })
 	slices.SortStableFunc(identified, compareStartTimes)
 	byName := lists.GroupBy(identified, func(p *presence) string { return p.Name })
 	for _, namesakes := range byName {
 		rest := lists.Filter(namesakes, func(p *presence) bool { return p.startTime() != 0 })
 		for len(rest) > 1 && len(namesakes) <= maxNamesakes {
-			var same []*presence
-			same, rest = lists.Split(rest, func(p *presence) bool { return p == rest[0] || p.hasServersOf(rest[0]) })
-			if !slices.ContainsFunc(same, func(p *presence) bool { return slices.ContainsFunc(same, p.overlaps) }) {
-				series = append(series, sightingsOf(same))
+			same, others := []*presence{rest[0]}, []*presence(nil)
+			for _, p := range rest[1:] {
+				if p.hasServersOf(same[len(same)-1]) {
+					same = append(same, p)
+				} else {
+					others = append(others, p)
+				}
 			}
+			series, rest = append(series, inSuccession(same)), others
 		}
 	}
-	addReplacements(series, owner)
+	addReplacements(series)
 	for _, namesakes := range byName {
 		markNamesakes(namesakes)
 	}
-}
-
-// sightingsOf returns the sightings of all clusters, in the order of time.
-func sightingsOf(clusters []*presence) []*Sample {
-	sightings := slices.Concat(lists.Map(clusters, func(p *presence) []*Sample { return p.sightings })...)
-	slices.SortStableFunc(sightings, compareSamples)
-	return sightings
 }
 
 // markNamesakes sets hasNamesake and succeededAt in clusters, which all have the same name, and are
@@ -170,16 +283,20 @@ func markNamesakes(clusters []*presence) {
 		if p.startTime() < newest {
 			p.succeededAt = newest
 		}
+		if n := len(p.replacements); n > 0 && p.replacements[n-1].replaced == p.clusterInputs {
+			p.succeededAt = endOfTime
+		}
 	}
 }
 
 // addReplacements adds a replacement to both clusters wherever one of allSeries goes on with another
-// cluster. Each series is in the order of time, and owner has the cluster of each sample. If several
+// cluster. Each series is in the order of time. If several
 // series show the same replacement, the one that dates it most exactly counts.
-func addReplacements(allSeries [][]*Sample, owner map[*Sample]*clusterInputs) {
+func addReplacements(allSeries [][]sighting) {
 	found := make(map[[2]*clusterInputs][]*discontinuity)
 	for _, series := range allSeries {
 		inOtherSeries := maps.Clone(found)
+		isSeen := make(map[[2]*clusterInputs]bool)
 		departures := make(map[*clusterInputs]*discontinuity)
 		for i := 1; i < len(series); i++ {
 			before, after := series[i-1], series[i]
@@ -187,13 +304,17 @@ func addReplacements(allSeries [][]*Sample, owner map[*Sample]*clusterInputs) {
 			if !continuity.IsOtherCluster() {
 				continue
 			}
-			old, successor := owner[before], owner[after]
+			old, successor := before.cluster, after.cluster
 			key := [2]*clusterInputs{old, successor}
 			when := between(before.taken, after.taken)
-			isSame := func(d *discontinuity) bool { return d.when.interval().overlaps(when.interval()) }
-			d := lists.FindFirst(inOtherSeries[key], isSame)
+			// Two series can disagree about the time, as when the names of one are in local time.
+			isOnlyOne := len(inOtherSeries[key]) == 1 && !isSeen[key]
+			isSeen[key] = true
+			d := lists.FindFirst(inOtherSeries[key], func(d *discontinuity) bool {
+				return isOnlyOne || d.when.interval().overlaps(when.interval())
+			})
 			if d == nil {
-				d = &discontinuity{Continuity: continuity, capture: after.name, when: when}
+				d = &discontinuity{Continuity: continuity, capture: after.name, when: when, replaced: old}
 				found[key] = append(found[key], d)
 				old.replacements = append(old.replacements, d)
 				successor.replacements = append(successor.replacements, d)

@@ -15,6 +15,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
@@ -27,6 +28,8 @@ type run struct {
 	name, host, file         string // each is like "n1" if it is empty
 	minutes                  int    // for how many further minutes the process runs
 	lacksStart               bool   // the log lacks the lines of its start
+	isFounding               bool   // the process creates its cluster
+	peer                     int    // a node that the process sees alive, or 0
 }
 
 func (r run) log() string {
@@ -38,9 +41,13 @@ func (r run) log() string {
 	if !r.lacksStart {
 		log = line(0, "Starting Restate Server 1.8.1 node_name="+r.name) +
 			line(1, fmt.Sprintf("My Node ID is N%d:%d node_name=%s address=http://%s:5122/ cluster_name=shop "+
-				"cluster_fingerprint=Some(ClusterFingerprint(%d))", r.node, r.generation, r.name, r.host, r.fingerprint))
+				"cluster_fingerprint=Some(ClusterFingerprint(%d))%s", r.node, r.generation, r.name, r.host, r.fingerprint,
+				wording.If(r.isFounding, " nodes_config_version=v2")))
 	}
 	log += line(2, "Restate node roles [worker] were started")
+	if r.peer != 0 {
+		log += line(8, fmt.Sprintf("N%d:1 transitioned from Suspect(since 5s ago) to Alive (gossip-age=0)", r.peer))
+	}
 	if r.epoch != 0 {
 		log += line(10, fmt.Sprintf("Processor became leader of epoch e%d partition_id=0", r.epoch))
 	}
@@ -82,7 +89,9 @@ func TestNew_Restore_Decisions(t *testing.T) {
 		{"the generation repeats, and no leader is logged", []run{{minute: 1, node: 1, generation: 4}}, "1"},
 		{"the generation falls", []run{{minute: 1, node: 1, generation: 2}}, "1"},
 		{"a new server takes the id", []run{{minute: 1, node: 1, generation: 1}}, ""},
-		{"a server with another name has the id", []run{{minute: 1, node: 1, generation: 2, name: "other"}}, ""},
+		{"a server with another name has the id", []run{{minute: 1, node: 1, generation: 2, name: "other", file: "other"}}, ""},
+		{"a server with another name has the id and the epoch",
+			[]run{{minute: 1, node: 1, generation: 2, epoch: 5, name: "other", file: "other"}}, ""},
 		{"the generation falls while a peer keeps running",
 			[]run{{node: 2, generation: 1, minutes: 2}, {minute: 1, node: 1, generation: 2}}, ""},
 		{"a node starts long after the restore", []run{
@@ -101,6 +110,21 @@ func TestNew_Restore_Decisions(t *testing.T) {
 				t.Errorf("the restores are at the minutes %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestNew_RestoreInInterleavedLog(t *testing.T) {
+	for epoch, want := range map[int]string{5: "1", 6: ""} {
+		var log string
+		for _, r := range []run{{node: 1, epoch: 5}, {node: 2}, {minute: 1, node: 1, epoch: epoch}, {minute: 1, node: 2}} {
+			r.name, r.generation = fmt.Sprint("n", r.node), 2+r.minute
+			log += r.log()
+		}
+		sorted := strings.Join(slices.Sorted(strings.Lines(log)), "")
+		tl := timeline.New(parseAll(t, []testincident.File{{Name: "all.log", Content: []byte(sorted)}}))
+		if got := eventsOf(tl, "older-metadata", minutes); got != want {
+			t.Errorf("with epoch %d after 5, the restores are at the minutes %q, want %q", epoch, got, want)
+		}
 	}
 }
 
@@ -162,6 +186,88 @@ func TestNewPerCluster_ReplacementInLogs_Decisions(t *testing.T) {
 	}
 }
 
+func TestNewPerCluster_ReplacementInPartialOrSkewedLogs_Decisions(t *testing.T) {
+	old := run{node: 1, generation: 2, epoch: 2}
+	startless := run{node: 1, epoch: 2, lacksStart: true}
+	emptied := run{minute: 1, node: 1, generation: 2, epoch: 2, fingerprint: 8, isFounding: true}
+	const replaced, namesakes = "other-cluster | other-cluster", "namesake | namesake"
+	for _, test := range []struct {
+		name string
+		runs []run
+		want string
+	}{
+		{"the old start is missing", []run{startless, emptied}, replaced},
+		{"the old start is missing, and a peer goes on",
+			[]run{startless, emptied, {node: 2, peer: 1, lacksStart: true, minutes: 2}}, namesakes},
+		{"the start of a peer that goes on is missing",
+			[]run{old, emptied, {node: 2, peer: 1, lacksStart: true, minutes: 2}}, namesakes},
+		{"the start of an unrelated server is missing",
+			[]run{{node: 1, epoch: 2, lacksStart: true, file: "us"}, emptied}, " | "},
+		{"the log of a peer is missing", []run{{node: 1, generation: 2, peer: 2}, emptied}, namesakes},
+		{"the log of a peer is missing in both clusters",
+			[]run{{node: 1, generation: 2, peer: 2}, {minute: 1, node: 1, generation: 2, fingerprint: 8, peer: 2}}, replaced},
+		{"the clock of a peer is a minute ahead",
+			[]run{old, emptied, {minute: 1, node: 2, generation: 1}, {minute: 2, node: 2, generation: 1, fingerprint: 8}}, replaced},
+		{"the clock of a peer is 5 minutes ahead",
+			[]run{old, emptied, {minute: 5, node: 2, generation: 1}, {minute: 6, node: 2, generation: 1, fingerprint: 8}}, replaced},
+		{"one node leaves a cluster that has replaced another", []run{
+			old, emptied, {minute: 1, node: 2, generation: 1, fingerprint: 8}, {minute: 2, node: 1, generation: 2, fingerprint: 9},
+		}, "other-cluster namesake | other-cluster namesake | namesake"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := claimsOf(timelinesOf(logsOf(t, test.runs...))); got != test.want {
+				t.Errorf("the timelines claim %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+// claimsOf lists for each timeline its restores, its replacements, whether it ends in an ongoing
+// outage although it was replaced, and whether it shares its name.
+func claimsOf(timelines []*timeline.Timeline) string {
+	return strings.Join(lists.Map(timelines, func(tl *timeline.Timeline) string {
+		var claims []string
+		for _, i := range tl.Incidents {
+			isEndless := i.Ending == timeline.Ongoing && relationOf(tl) == "replaced" && tl != timelines[len(timelines)-1]
+			if i.Impact != timeline.ImpactOutage || isEndless {
+				claims = append(claims, string(i.Impact))
+			}
+		}
+		return wording.JoinNonEmpty(" ", append(claims, wording.If(tl.SharesName, "namesake"))...)
+	}), " | ")
+}
+
+// The logs alone prove the replacement, at 15:05:35 UTC. No way of naming the exports may change that.
+func TestNewPerCluster_CapturesAgreeWithLogsOnOneReplacement(t *testing.T) {
+	exports := readCaptures(t, testpath.Captures("history/restores/empty-volume.tar.zst/exports"))
+	before, after := exports[0], exports[1]
+	files := testincident.ReadFiles(t, testpath.Captures("history/restores/empty-volume.tar.zst"))
+	log := string(files[1].Content) + string(files[0].Content) // n1.previous.log, and then n1.log
+	for _, test := range []struct{ name, before, after, log string }{
+		{"one day", "a-2027-01-04", "b-2027-01-04", log},
+		{"one minute", "a-20270104T1505Z", "b-20270104T1505Z", log},
+		{"local time", "prod-20270104-160531", "prod-20270104-160545", log},
+		{"the log lacks the old fingerprint", "before", "after", strings.Replace(log, "My Node ID", "", 1)},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			logs := parseAll(t, []testincident.File{{Name: "n1.log", Content: []byte(test.log)}})
+			got := claimsOf(timelinesOf(logs, before.named(test.before), after.named(test.after)))
+			if want := "other-cluster | other-cluster"; got != want {
+				t.Errorf("the timelines claim %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestNewPerCluster_UndatedCapturesAgreeWithLogsOnOneRestore(t *testing.T) {
+	logs := parseAll(t, testincident.ReadFiles(t, testpath.Captures("history/restores/three-nodes.tar.zst")))
+	exports := readCaptures(t, testpath.Captures("history/restores/three-nodes.tar.zst/exports"))
+	before, after := exports[1], exports[2]
+	if got, want := claimsOf(timelinesOf(logs, before.named("before"), after.named("after"))), "older-metadata"; got != want {
+		t.Errorf("the timeline claims %q, want %q", got, want)
+	}
+}
+
 func TestNewPerCluster_OutageOfOldClusterIsNotOngoing(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -197,6 +303,11 @@ func TestNewPerCluster_ReplacementInCaptures_Decisions(t *testing.T) {
 		{"one series, other nodes", series{old.named("eu-2027-06-01"), otherNodes.named("eu-2027-06-02")}, "replaced"},
 		{"only the name links them", series{old.named("eu-2027-06-01"), otherNodes.named("us-2027-06-02")}, "namesake"},
 		{"the same day", series{old.named("eu-2027-06-01"), sameNodes.named("us-2027-06-01")}, "namesake"},
+		{"an exact time on the day of the last export",
+			series{old.named("eu-2027-06-01"), old.named("eu-2027-06-02"), sameNodes.named("full-20270602T130000Z")}, "replaced"},
+		{"both are exported on one of the days", series{
+			old.named("eu-2027-06-01"), old.named("eu-2027-06-02"), sameNodes.named("us-2027-06-02"), sameNodes.named("us-2027-06-03"),
+		}, "namesake"},
 		{"no dates", series{old.named("before"), sameNodes.named("after")}, "namesake"},
 		{"the old one is seen again",
 			series{old.named("eu-2027-06-01"), sameNodes.named("us-2027-06-02"), old.named("eu-2027-06-03")}, "namesake"},

@@ -70,6 +70,27 @@ var logVariants = map[string]func([]datedLog) []testincident.File{
 		}
 		return files
 	},
+	"only one log has its beginning": func(logs []datedLog) (files []testincident.File) {
+		for i, log := range logs {
+			from := log.offsets[min(i, 1)*min(15, len(log.offsets)-1)]
+			files = append(files, testincident.File{Name: log.Name, Content: log.Content[from:]})
+		}
+		return files
+	},
+	"only one file, in the order of time": func(logs []datedLog) []testincident.File {
+		var messages []string
+		for _, log := range logs {
+			for i, from := range log.offsets {
+				to := len(log.Content)
+				if i+1 < len(log.offsets) {
+					to = log.offsets[i+1]
+				}
+				messages = append(messages, string(log.Content[from:to]))
+			}
+		}
+		slices.Sort(messages) // most begin with their time
+		return []testincident.File{{Name: "all.log", Content: []byte(strings.Join(messages, ""))}}
+	},
 	"clocks 20 s apart":    withClocksApart(20 * time.Second),
 	"clocks an hour apart": withClocksApart(-time.Hour),
 }
@@ -146,9 +167,7 @@ func TestTimeline_LogsShowOnlyRealRestoresAndReplacements(t *testing.T) {
 						t.Errorf("the timeline has the incident %q, want none of the impact %s", incident.Title, incident.Impact)
 					}
 				}
-				// Two clusters whose logs seem to overlap are only said to share a name.
-				mayOverlap := want == timeline.ImpactOtherCluster && strings.HasPrefix(name, "clocks")
-				if want != "" && len(told) == 0 && !mayOverlap {
+				if isPartial := strings.HasPrefix(name, "only"); want != "" && len(told) == 0 && !isPartial {
 					t.Errorf("the timeline has no incident of the impact %s, want one", want)
 				}
 			})

@@ -1142,11 +1142,17 @@
 # Restate 1.8.1: three nodes were stopped at 15:13:54, and started on empty volumes. All 74 writes of the client were lost.
 - run: timeline restores/empty-volumes.tar.zst
   exit: [0]
-  says: ['ANOTHER CLUSTER', 'began between 15:13:56 and 15:13:59']
+  says: ['ANOTHER CLUSTER', 'began between 15:13:55 and 15:13:59']
   never: ['unavailable since']
 
 # Restate 1.8.1: only n1 of three nodes started on an empty volume, and created a cluster of its own. The others kept serving all 442 writes.
 - run: timeline restores/one-of-three.tar.zst
+  exit: [0]
+  says: ['One may have replaced the other']
+  never: ['ANOTHER CLUSTER', 'writes may be lost']
+
+# The log of n1 alone shows that the old cluster had two more nodes, which may still serve it.
+- run: timeline restores/one-of-three.tar.zst/n1.log
   exit: [0]
   says: ['One may have replaced the other']
   never: ['ANOTHER CLUSTER', 'writes may be lost']
