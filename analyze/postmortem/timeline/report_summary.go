@@ -365,7 +365,9 @@ func (t *Timeline) describeRewind() string {
 	if i < 0 {
 		return ""
 	}
-	return wording.If(i > 0, "Also, "+t.Incidents[i].Title+". ") + statediff.RewindCaveat
+	isCaveatTold := t.Incidents[0].details == statediff.RewindCaveat // as for a replaced cluster
+	return wording.JoinNonEmpty(" ", wording.If(i > 0, "Also, "+t.Incidents[i].Title+"."),
+		wording.If(!isCaveatTold, statediff.RewindCaveat))
 }
 
 // findCaveats returns a sentence for each defect of the server logs that concerns selection, and

@@ -268,6 +268,14 @@ func TestNewPerCluster_UndatedCapturesAgreeWithLogsOnOneRestore(t *testing.T) {
 	}
 }
 
+func TestNewPerCluster_RestoreAndReplacementWarnOnce(t *testing.T) {
+	old := timelinesOf(logsOf(t, run{node: 1, generation: 3}, run{minute: 1, node: 1, generation: 3},
+		run{minute: 2, node: 1, generation: 2, fingerprint: 8}))[0]
+	if got := strings.Count(old.Cause, "writes may be lost"); got != 1 {
+		t.Errorf("the summary %q warns %d times of lost writes, want once", old.Cause, got)
+	}
+}
+
 func TestNewPerCluster_OutageOfOldClusterIsNotOngoing(t *testing.T) {
 	for _, test := range []struct {
 		name  string
