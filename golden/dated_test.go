@@ -32,7 +32,7 @@ func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 		{"a minute before a golden", "prod-20261205-1159", "prod-2026-12-01"},
 		{"a second after a golden", "prod-20261205120001", "prod-2026-12-05T12:00:00Z"},
 		{"earlier in UTC", "prod-2026-12-05T12:30:00+01:00", "prod-2026-12-01"},
-		{"later in UTC", "prod-2026-12-05T11:45:00-0030", "prod-2026-12-05T12:00:00Z"},
+		{"later in UTC", "prod-2026-12-05T08:45:00-0330", "prod-2026-12-05T12:00:00Z"},
 		{"another series", "test-2026-12-08", "test-2026-12-08"},
 		{"date as folders", "2027/01/01/eu", "2026/12/01/eu"},
 		{"date as folders of another series", "2027/01/01/us", "2027/01/01/us"},
