@@ -17,7 +17,7 @@ const toolName = "restate-lint"
 // Version is the version of restate-lint, which reports and golden files record. Raise it whenever
 // the findings or the health of an unchanged capture can change: only then can a golden check tell
 // its user that the linter may be the cause of a difference.
-const Version = "0.13.0"
+const Version = "0.14.0"
 
 // A Header identifies the tool and the capture at the top of a command's JSON output.
 type Header struct {
