@@ -9,7 +9,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A Config is the configuration of a capture, with the rules that run on it.
+// A Config holds the configuration file that applies to one capture, and the rules to run on that
+// capture.
 type Config struct {
 	config.Resolution
 	Rules []*lint.Rule
@@ -19,12 +20,13 @@ type Config struct {
 	capturePath, fullName string
 }
 
-// Configure returns the configuration of a capture, which it resolves only once. Call it for all
-// captures before the first LintCapture, to find mistakes before there is any output.
+// Configure selects the configuration file and the rules for a capture, and caches the result.
+// LintCapture calls it too. Call it for all captures before the first LintCapture, so that a
+// mistake in a configuration file is found before there is any output.
 //
-// It returns an error if the configuration file is invalid, or if SelectRules fails. cfg.File is set
-// only in the second case. It also refuses a capture that has the name of an earlier capture at
-// another path, because suppressions and golden files are looked up by name.
+// It returns an error if the configuration file is invalid, or if SelectRules fails. cfg.File is
+// set only in the second case. It also returns an error if an earlier capture at another path has
+// the same name, because suppressions and golden files are looked up by name.
 func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,9 +51,12 @@ func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
 	return cfg, nil
 }
 
-// ConfigOf returns what Configure has returned for the named capture, or the zero value. The
-// captures in an archive that was configured unopened have the configuration of that archive,
-// whose name they continue.
+// ConfigOf returns the configuration that Configure has cached for the named capture, or the zero
+// value if there is none.
+//
+// An archive can be configured before it is opened. The name of a capture inside it is the
+// archive's name followed by a slash and a path, and such a capture gets the archive's
+// configuration.
 func (l *Linter) ConfigOf(name string) Config {
 	l.mu.Lock()
 	defer l.mu.Unlock()

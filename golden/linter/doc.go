@@ -1,10 +1,11 @@
-// Package linter does the main job of restate-lint for one capture. [Linter.LintCapture] takes the
-// capture from its files to its outcome, and [Linter.CompareWithGolden] compares that result with
-// an accepted one. The commands check, golden, diff and timeline, package goldentest and Go
-// programs all go through it.
+// Package linter does the main job of restate-lint for one capture. [Linter.LintCapture] reads the
+// capture's files, runs the rules, and decides whether the capture passes.
+// [Linter.CompareWithGolden] compares that result with the capture's golden file. The commands
+// check, golden, diff and timeline use this package, and so do package goldentest and other Go
+// programs.
 //
-// The gates (whatif, removable and upgrade) and redact run their rules without it, because no
-// suppression may change their answers.
+// The commands whatif, removable, upgrade and redact run their rules without this package, because
+// a suppression in the configuration file must not change their answers.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package linter

@@ -12,20 +12,24 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A Linter checks captures, which it tells apart by their names. The zero value behaves like
-// "restate-lint check" without flags. Its methods may be called concurrently.
+// A Linter checks captures. It identifies each capture by its name, so the names must be unique.
+// The zero value behaves like "restate-lint check" without flags. Its methods may be called
+// concurrently.
 type Linter struct {
-	// Configs selects the configuration file of each capture. After the last capture, it has the
-	// remarks on unused and expired suppressions.
+	// Configs selects the configuration file of each capture. After the last capture has been checked,
+	// Configs.Remarks lists the suppressions that are unused or have expired.
 	Configs config.Resolver
-	// SelectRules returns the rules to run under a configuration file. Nil means File.EnabledRules.
+	// SelectRules returns the rules to run on the captures that use the given configuration file. If
+	// SelectRules is nil, all rules that the file does not disable are run.
 	SelectRules func(*config.File) ([]*lint.Rule, error)
-	// Criteria say what a capture must meet in order to pass.
+	// Criteria are the conditions that a capture must meet in order to pass.
 	Criteria diagnosis.Criteria
-	// Target and DeferPositions are as in analyze.Options.
+	// Target is the Restate release of a planned upgrade, or zero if none is planned. DeferPositions
+	// postpones computing the lines and columns of findings. See analyze.Options for both.
 	Target         cluster.Release
 	DeferPositions bool
-	// Read replaces load.Read unless it is nil, for example by load.StoreCache.Read.
+	// Read reads the files of a capture. If it is nil, load.Read is used. An alternative is
+	// load.StoreCache.Read.
 	Read func(load.CaptureRef) (*evidence.Capture, error)
 
 	mu      sync.Mutex
@@ -33,15 +37,18 @@ type Linter struct {
 	rules   map[*config.File][]*lint.Rule
 }
 
-// LintCapture reads one capture, runs the rules on it, and decides whether it passes. The error is
-// a *ReadError, or else one of Configure. A capture that is only partly readable is no error: its
-// outcome is "not checked".
+// LintCapture reads one capture, runs the rules on it, and decides whether it passes.
+//
+// It returns a *ReadError if the capture contains nothing that can be checked. Any other error
+// comes from Configure. A capture that is only partly readable does not cause an error: the outcome
+// in its result is "not checked".
 func (l *Linter) LintCapture(input load.CaptureRef) (result *diagnosis.Result, err error) {
 	cfg, err := l.Configure(input)
 	if err != nil {
 		return nil, err
 	}
-	// Also after an error or a panic, so that no suppression of this capture is called unused.
+	// This also runs after an error or a panic, so that the suppressions that apply to this capture
+	// are not reported as unused.
 	defer func() { cfg.Suppressor.RecordResult(input.Name, result) }()
 
 	capture, err := l.loadCapture(input)
@@ -49,16 +56,19 @@ func (l *Linter) LintCapture(input load.CaptureRef) (result *diagnosis.Result, e
 		return nil, err
 	}
 
-	// Suppressions apply between the rules and the plan, which has no steps for what they hide.
+	// The checker applies the suppressions after it has run the rules and before it plans the repair,
+	// so that the plan omits the steps for suppressed findings.
 	options := cfg.Suppressor.OptionsFor(input.Name)
 	options.DeferPositions = l.DeferPositions
 	checker := diagnosis.NewChecker(capture, cfg.Rules, options)
 	return checker.DiagnoseAndDecide(l.Target, l.Criteria), nil
 }
 
-// CompareWithGolden compares result, which l.LintCapture has returned, with the golden file of its
-// capture in store. redactions are those of Store.ReadRedactions, and may be nil. The comparison
-// is never nil. An error means that the source positions of the changes could not be read.
+// CompareWithGolden compares a result of l.LintCapture with the capture's golden file in store.
+// redactions is the result of Store.ReadRedactions, and may be nil.
+//
+// The returned comparison is never nil, and its State reports a missing or unreadable golden file.
+// An error means only that the source positions of the changed findings could not be read.
 func (l *Linter) CompareWithGolden(
 	result *diagnosis.Result, store golden.Store, redactions golden.Redactions,
 ) (*golden.Comparison, error) {
@@ -71,8 +81,8 @@ func (l *Linter) CompareWithGolden(
 	})
 }
 
-// A ReadError reports that a capture has nothing that could be checked. It has both results of
-// load.Read.
+// A ReadError reports that a capture contains nothing that could be checked. Content and Err are
+// the two values that load.Read, or Linter.Read, returned for the capture.
 type ReadError struct {
 	Content *evidence.Capture
 	Err     error
