@@ -13,8 +13,10 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// AbsentNodeReferenced reports the absent nodes that no needed segment has in its nodeset. The
-// nodeset rules report all others.
+// AbsentNodeReferenced reports an absent node that the metadata still references outside of
+// nodesets: as the sequencer of a segment, or as the leader or a replica of a partition. It skips a
+// node that is also in the nodeset of an untrimmed segment, because RemovedNode or UnknownNode
+// reports that node.
 var AbsentNodeReferenced = &lint.Rule{
 	ID:       lint.RuleAbsentNodeReferenced,
 	Severity: lint.Error,
@@ -64,8 +66,10 @@ func reportRemovedNode(pass *lint.Pass, index *noderefs.Index, refs *noderefs.No
 	})
 }
 
-// reportUnknownNode reports a sequencer, a leader or a replica that is not in the nodes
-// configuration. A leadership pin is harmless, and no node reads a trimmed segment.
+// reportUnknownNode reports a node that is not in the nodes configuration, but is the sequencer of
+// an untrimmed segment, or the leader or a replica of a partition. It ignores two other kinds of
+// references: a pin that makes the node a partition's preferred leader, which is harmless, and a
+// trimmed segment, which no node reads.
 func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	segments := refs.SequencerOf.Filter(noderefs.Untrimmed)
 	partitions := lists.SortedUnion(refs.LeaderOf, refs.CurrentReplicaOf, refs.NextReplicaOf)

@@ -12,12 +12,13 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// reportPastedMembers returns a function for lint.Rule.RunPartial that reports each nodeset member
-// with one of the given presences, in a capture in which pasted restatectl output stands in for the
-// nodes configuration or the log metadata.
+// reportPastedMembers returns the lint.Rule.RunPartial function of a nodeset rule. That function
+// checks a capture in which pasted restatectl output replaces the nodes configuration or the log
+// metadata. It reports each nodeset member whose snapshots.Presence, such as Removed, is among the
+// given values.
 //
-// Such output shows no trim points, so the findings make no statement about
-// quorums or data loss, and their steps only collect evidence.
+// Pasted output does not include trim points, so the findings make no statement about quorums or
+// data loss, and their steps only collect evidence.
 func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 	return func(pass *lint.Pass) {
 		snapshot := pass.Snapshot
@@ -40,7 +41,7 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots
 	affected := segmentsOf(loglets)
 	notSealed := segmentsOf(lists.Filter(loglets, func(l *snapshots.Loglet) bool { return !l.Sealed })).Len()
 	needed := noderefs.Tally{Open: notSealed, Sealed: affected.Len() - notSealed}
-	if pass.Snapshot.Logs == nil { // a paste may end before the chain does
+	if pass.Snapshot.Logs == nil { // the paste may omit the later segments of a log
 		needed.Open, needed.Undetermined = 0, notSealed
 	}
 	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], needed), lint.Finding{

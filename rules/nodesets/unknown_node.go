@@ -19,8 +19,9 @@ import (
 )
 
 // UnknownNode reports a nodeset member that is not in the nodes configuration, or whose id now
-// belongs to a node that was never a log server. Pasted output does not show tombstones, so there
-// it also reports members that may have been removed.
+// belongs to a node that was never a log server. Pasted restatectl output does not distinguish a
+// removed node from an unknown one, so for such input the rule also reports members that may have
+// been removed.
 var UnknownNode = &lint.Rule{
 	ID:         lint.RuleNodesetUnknownNode,
 	Severity:   lint.Error,
@@ -48,8 +49,8 @@ func checkUnknownNode(pass *lint.Pass) {
 	}
 }
 
-// reportUnknownMember reports the segments whose nodesets contain the id of refs, for which the
-// nodes configuration has no log server.
+// reportUnknownMember reports the segments whose nodesets contain refs.ID. That id is either
+// missing from the nodes configuration, or belongs to a node that was never a log server.
 func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	segment := references.WorstSegment(pass, refs.Nodesets)
 	finding := lint.Finding{Expected: "a nodeset of registered nodes"}
@@ -74,7 +75,9 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, finding))
 }
 
-// withUnknownNodeActions returns finding with the actions of the unknown node of refs.
+// withUnknownNodeActions adds the remediation for the unknown node refs.ID to finding, and returns
+// the result. If the node may have joined after the nodes configuration was exported, the first
+// action is to export that document again.
 func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, finding lint.Finding) lint.Finding {
 	snapshot := pass.Snapshot
 	if mayHaveJoinedLater(snapshot) {
@@ -89,9 +92,10 @@ func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, finding li
 	return finding
 }
 
-// mayHaveJoinedLater reports whether a node may have joined after the nodes configuration was
-// exported. Each join raises the document's version. With force-node-id, the new id need not be the
-// highest.
+// mayHaveJoinedLater reports whether a node may have joined the cluster after the nodes
+// configuration was exported. Each join raises that document's version, so the result is true if
+// the cluster uses a later version, or if the version in use is unknown. The node's id is not
+// evidence: with force-node-id, a new node need not get the highest id.
 func mayHaveJoinedLater(snapshot *snapshots.Snapshot) bool {
 	document := snapshot.Document(documents.NodesConfig)
 	if document == nil {
