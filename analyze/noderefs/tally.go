@@ -4,8 +4,8 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// A Tally counts untrimmed segments by their state. Undetermined counts those of which the input
-// does not show whether they are sealed.
+// A Tally counts untrimmed segments by their state. A segment is Undetermined if the input does not
+// show whether it is open or sealed.
 type Tally struct{ Open, Undetermined, Sealed int }
 
 // Tally counts the untrimmed segments of the list.
