@@ -1,13 +1,14 @@
 package rules
 
-// "go generate ./rules" rewrites the files that depend on the rules, their pages or findings.
-// It leaves the expectations that are written by hand: the cases of the rules, cases.yaml, the test
-// scripts and the examples in the manual.
+// "go generate ./rules" rewrites the generated files that depend on the rules, their documentation
+// or their findings. It does not change the expectations that are written by hand: the test cases
+// of the rules, cases.yaml, the test scripts and the examples in the manual.
 
 // The table in README.md, the steps of all rules, and the example in CONTRIBUTING.md.
 //go:generate go -C .. test ./rules ./rules/nodes -run ^(TestReadme_ListsEveryRule|TestRules_StepsMatchGolden|TestContributing_ShowsExampleRule)$ -update
 
-// What check decides about each real capture. With -short, the test skips its other properties.
+// The recorded decisions of the check command for each real capture. With -short, the test skips
+// its other assertions.
 //go:generate go -C .. test ./internal/testing/cases -short -run ^TestAllCaptures$ -update
 
 // The golden files and the sample reports that are made with all rules.

@@ -34,7 +34,8 @@ var declared = slices.Concat(
 //go:embed docs
 var docs embed.FS
 
-// documented has a copy of each declared rule, with the text of its page.
+// documented holds a copy of each declared rule, to which the rule's documentation from the folder
+// docs has been added.
 var documented = lists.Map(declared, func(rule *lint.Rule) *lint.Rule { return lint.WithDocs(docs, *rule) })
 
 // All returns a copy of every rule, sorted by id. The caller may change the copies.
@@ -53,9 +54,9 @@ func Find(id string) *lint.Rule {
 	return rule.Clone()
 }
 
-// Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.
-// It returns an error if the pattern is malformed or matches no rule. In the second case, the error
-// suggests a similar id if there is one.
+// Matching filters the given list of rules, and returns the rules whose ids match the glob pattern,
+// in the syntax of path.Match. It returns an error if the pattern is the id of a retired rule, is
+// malformed, or matches no rule. In the last case, the error suggests a similar id if there is one.
 func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err error) {
 	if retired, ok := lint.FindRetired(pattern); ok {
 		return nil, errors.New(retired.String())
