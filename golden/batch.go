@@ -2,20 +2,23 @@ package golden
 
 import "cmp"
 
-// A Batch accepts the reports of several captures as if one command ran for each. For each capture,
-// in the order of time, call Rebase, and pass the result to Add if it is accepted. Nothing reaches
-// the store before Write.
+// A Batch accepts the reports of several captures, with the same result as running "golden accept"
+// on each in turn. The order matters in a dated series, where the file that is accepted for one
+// capture becomes the baseline of the next (see Store.BaselineName).
+//
+// For each capture, from the oldest to the newest, call Rebase, and pass the result to Add in order
+// to accept it. The store is not modified until Write is called.
 type Batch struct {
-	// store selects baselines as if all files had been written.
+	// store is the destination. Its BaselineName already takes the added files into account.
 	store Store
-	// files has the content of each added file, by the name of its capture.
+	// files holds the content of each added file, by the name of its capture.
 	files map[string][]byte
 	// unwritten lists the keys of files that await Write.
 	unwritten []string
 	// err wraps ErrUnchecked if an added capture was not checked.
 	err error
-	// baseline caches the file that Rebase decoded last, and rebased the last comparison with it.
-	// Most exports of a long series equal the one before.
+	// baseline caches the file that Rebase decoded last, and rebased caches the last comparison with
+	// that file. They save work because most exports of a long series equal their predecessor.
 	baseline *Golden
 	rebased  *Difference
 }
@@ -25,10 +28,12 @@ func (s Store) NewBatch() *Batch {
 	return &Batch{store: Store{Dir: s.Dir}.WithCachedBaselines(), files: make(map[string][]byte)}
 }
 
-// Rebase returns the difference that the capture of d has once the batch is written. d is its
-// unfiltered comparison with the store. The result is d, unless an earlier capture of the same
-// dated series has added a file. An error means that this file is malformed, or that the source
-// positions of the changes could not be read.
+// Rebase returns the difference that a capture would have if the files added so far were already in
+// the store. d is the capture's difference from the unmodified store, before any ApplyFilter.
+//
+// If an earlier capture of the same dated series has added a file, Rebase compares the capture with
+// that file. Otherwise it returns d. An error means that the added file is malformed, or that the
+// source positions of the changes could not be read.
 func (b *Batch) Rebase(d *Difference) (_ *Difference, err error) {
 	name := b.store.BaselineName(d.Current.Capture)
 	switch {
@@ -45,8 +50,9 @@ func (b *Batch) Rebase(d *Difference) (_ *Difference, err error) {
 	return b.rebased, err
 }
 
-// Add accepts the whole report of d, a result of Rebase. It returns false if the capture does not
-// need a new file. The caller must have obtained consent to d.ConsentReasons.
+// Add accepts the whole current report of d, which must be a result of Rebase, and queues its
+// golden file for Write. It returns false, and queues nothing, if the capture does not need a new
+// file. If d.ConsentReasons is not empty, the caller must first obtain the user's consent.
 func (b *Batch) Add(d *Difference) bool {
 	b.err = cmp.Or(b.err, d.Current.requireChecked())
 	if !d.needsFile() {
@@ -59,9 +65,10 @@ func (b *Batch) Add(d *Difference) bool {
 	return true
 }
 
-// Write writes the files that were added since its last call, and returns the names of their
-// captures in that order. It stops at the first error. If any capture was not checked, it writes
-// nothing, and the error wraps ErrUnchecked.
+// Write writes the files that were added since its last call, in the order in which they were
+// added, and returns the names of their captures. It stops at the first error. If any capture that
+// was passed to Add could not be checked, Write writes nothing, and returns an error that wraps
+// ErrUnchecked.
 func (b *Batch) Write() (written []string, err error) {
 	if b.err != nil {
 		return nil, b.err

@@ -11,25 +11,31 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A file arranges the facts for review, so that the change of one node touches only the lines of
-// that node. Files of every version decode to the same table, so a layout is never a difference.
+// This file converts facts between the table that is compared and the layout of a golden file. That
+// layout is meant for human review: a change of one node touches only the lines of that node. Files
+// of every version decode to the same table, so a change of layout never counts as a difference.
 
 const (
-	// ownSettingsSuffix makes the entity "node N1 settings", which exists for each node that
-	// reported its settings. It has those that are not the same on all nodes.
+	// ownSettingsSuffix is appended to a node id to name the line "node N1 settings". Each node that
+	// reported its settings gets such a line, with its values for the settings that are not the same
+	// on all nodes.
 	ownSettingsSuffix = " settings"
-	// existsFact stands in the line of a log or partition that has no other fact.
+	// existsFact is a placeholder in the line of a log or partition that has no other fact.
 	existsFact = "exists"
-	// storedFingerprintFact tells the fingerprint of the cluster from those of findings.
+	// storedFingerprintFact is the name under which a file stores the cluster's fact "fingerprint".
+	// The longer name distinguishes it from the fingerprints of findings.
 	storedFingerprintFact = "cluster fingerprint"
 )
 
-// listedKinds are the kinds of entities that a file can list completely, in sorted order.
+// listedKinds are the kinds of entities, in sorted order, for which a golden file can record that
+// it lists every entity of the cluster. It does so under the key "lists_all".
 var listedKinds = []analyze.EntityKind{
 	analyze.LogEntity, analyze.NodeEntity, analyze.PartitionEntity, analyze.ServiceEntity,
 }
 
-// toFileLayout returns table and logs as a file stores them, and the value of the key "lists_all".
+// toFileLayout returns a copy of table in the layout of a golden file, with an entry for each of
+// the given logs. listsAll is the value of the key "lists_all": the kinds of entities, such as
+// "nodes", that the table lists completely.
 func toFileLayout(table analyze.FactTable, logs []cluster.LogID) (stored analyze.FactTable, listsAll []string) {
 	stored = make(analyze.FactTable, len(table)+len(logs))
 	exists := analyze.Facts{existsFact: {Text: "yes"}}
@@ -63,7 +69,8 @@ func fromFileLayout(table analyze.FactTable, listsAll []string) {
 		}
 	}
 	for _, kind := range listedKinds {
-		// Up to version 5, the cluster's line had a count for each complete list.
+		// Files up to version 5 have no "lists_all". They mark a complete list by a count among the
+		// cluster's facts.
 		if table.IsComplete(kind) || slices.Contains(listsAll, analyze.CompletenessFact(kind)) {
 			table.MarkComplete(kind)
 		}
@@ -127,10 +134,12 @@ func moveSettingsFromNodes(table analyze.FactTable) {
 	}
 }
 
-// leadingFacts begin a line: the name, and then the states that change when a node is drained.
+// leadingFacts are the facts that come first in an entity's line: the name, and then the states
+// that change when a node is drained.
 var leadingFacts = []string{"name", statediff.StorageFact, "worker", "metadata"}
 
-// orderedNames returns the names of facts in the order of their line.
+// orderedNames returns the names of the given facts in the order in which they are written: first
+// leadingFacts, and then the others alphabetically.
 func orderedNames(facts analyze.Facts) []string {
 	leading := lists.Filter(leadingFacts, func(name string) bool { return facts[name].Text != "" })
 	others := slices.DeleteFunc(slices.Sorted(maps.Keys(facts)), func(name string) bool {

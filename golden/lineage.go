@@ -2,8 +2,12 @@ package golden
 
 import "restate-lint/analyze/statediff"
 
-// Lineages finds the captures whose stored versions fell within a dated series. A golden file alone
-// does not show that, because versions that rise do not rewrite it. The zero value is ready to use.
+// Lineages detects a rollback of the metadata within a dated series: a capture in which the version
+// of a stored document is lower than in the previous capture. A comparison with the golden file can
+// miss that, because the file is not rewritten when versions merely rise. For example, the file may
+// record version 5 while two captures have versions 9 and 7.
+//
+// The zero value is ready to use.
 type Lineages struct {
 	bySeries map[string]*lineage
 }
@@ -13,10 +17,14 @@ type lineage struct {
 	last datedName
 }
 
-// Add relates the capture of c to the one before it in its series. If the stored versions fell, and
-// no golden file has been accepted since, c differs as if its golden file had the higher versions.
-// Call Add before ApplyFilter. It ignores a capture whose date precedes that of the last one.
-// An error means that the source positions of the changes could not be read.
+// Add compares the document versions of c's capture with those of the previous capture in its
+// series. If a version in the metadata store fell, Add updates c to report a difference, as if the
+// golden file recorded the higher version. It does not do so if a golden file has been accepted
+// since the previous capture.
+//
+// Call Add for each capture from the oldest to the newest, and before ApplyFilter. It ignores a
+// capture that has no date, or is older than the last one added to its series. An error means that
+// the source positions of the changes could not be read.
 func (l *Lineages) Add(c *Comparison) (err error) {
 	name, isDated := parseDatedName(c.Capture)
 	if !isDated || c.Difference == nil {
