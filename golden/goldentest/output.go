@@ -12,8 +12,9 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// A narrowTest is a test whose messages fit a terminal of 80 columns. Its methods replace those of
-// testing.T. They wrap long lines, and omit the source position that would precede each message.
+// A narrowTest wraps a testing.T so that its messages fit a terminal of 80 columns. Its logging
+// methods replace those of testing.T. They wrap long lines, and omit the source position that would
+// precede each message.
 type narrowTest struct {
 	*testing.T
 	width int // the columns that remain after the indentation of "go test"
@@ -43,9 +44,10 @@ func (t narrowTest) Logf(format string, args ...any)   { t.Log(fmt.Sprintf(forma
 func (t narrowTest) Errorf(format string, args ...any) { t.Error(fmt.Sprintf(format, args...)) }
 func (t narrowTest) Fatalf(format string, args ...any) { t.Fatal(fmt.Sprintf(format, args...)) }
 
-// updateCommand returns an indented line, after a line break, with the command that updates the
-// golden files. The command names the package of the running test by its import path, so that it
-// works in any directory of the module. A plain "go test -update" at the root would do nothing.
+// updateCommand returns the "go test -update" command to suggest in a message, indented and
+// preceded by a line break. The command includes the import path of the running test's package, so
+// that it works in any directory of the module. A plain "go test -update" at the root would do
+// nothing.
 func updateCommand() string {
 	pkg := "."
 	if info, ok := debug.ReadBuildInfo(); ok && strings.HasSuffix(info.Path, ".test") &&
