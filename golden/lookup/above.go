@@ -13,9 +13,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// CheckNoStoreAbove returns an error if the default store of a directory above the working
-// directory has golden files for captures at or below the working directory. The error says where
-// to run the command. The search ends at the root of a git checkout, and skips unreadable stores.
+// CheckNoStoreAbove detects that a command was run too deep in a repository. It returns an error if
+// a directory above the working directory contains a default store (golden.DefaultDir) with golden
+// files for captures at or below the working directory. The error tells the user where to run the
+// command. The search stops at the root of a git checkout, and skips unreadable stores.
 func CheckNoStoreAbove() error {
 	here := placeOf(".")
 	for _, start := range slices.Compact([]string{here, resolveLinks(here)}) {
@@ -39,12 +40,12 @@ func CheckNoStoreAbove() error {
 func quote(file string) text.Untrusted { return text.Untrusted(load.QuoteArg(file)) }
 
 func isCheckout(dir string) bool {
-	_, err := os.Lstat(path.Join(dir, ".git")) // a file in a worktree or a submodule
+	_, err := os.Lstat(path.Join(dir, ".git")) // in a worktree or a submodule, .git is a file
 	return err == nil
 }
 
-// hasFilesFor reports whether the default store in dir has a golden file for a capture at or below
-// place, or for another date of such a capture.
+// hasFilesFor reports whether the default store in dir contains a golden file for a capture at or
+// below the given place. A file whose name differs from such a capture only in its date counts too.
 func hasFilesFor(dir, place string) bool {
 	store := golden.Store{Dir: path.Join(dir, golden.DefaultDir)}
 	if info, err := os.Stat(store.Dir); err != nil || !info.IsDir() { // opening a named pipe would block

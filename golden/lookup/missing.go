@@ -14,9 +14,13 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// FailedCaptures returns a comparison for each searched path that has a golden file, or is in the
-// series of one, and holds no capture. An export that failed leaves such a path. compared has all
-// captures and unusable inputs of the run.
+// FailedCaptures finds the paths at which a capture is expected but none was found, as after a
+// failed export, and returns an unchecked comparison for each. A capture is expected at an existing
+// path in a searched directory if that path has a golden file, or is in the same series as a golden
+// file. A searched dated directory is also expected to contain a capture of each series that has
+// begun by its date.
+//
+// compared must include all captures and unusable inputs of the run.
 func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Comparison {
 	names := lists.Map(compared, func(c *golden.Comparison) string { return c.Capture })
 	slices.Sort(names)
@@ -32,8 +36,10 @@ func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Compari
 	})
 }
 
-// HasOnlyFailedCaptures reports whether typed, the path of a load.PathError, is no capture itself,
-// but a searched directory that is empty except for some of FailedCaptures.
+// HasOnlyFailedCaptures reports whether the argument typed, which is the path of a load.PathError,
+// is a searched directory in which no capture was found, but below which FailedCaptures reports
+// some path. The caller then reports those paths instead of the directory. A golden file for the
+// directory itself does not count.
 func (s *Search) HasOnlyFailedCaptures(typed string) bool {
 	place, _ := load.SearchRoot(typed)
 	isEmpty := slices.ContainsFunc(splitErrors(s.Unusable), func(err error) bool { return emptyPlace(err) == place })
@@ -43,14 +49,17 @@ func (s *Search) HasOnlyFailedCaptures(typed string) bool {
 	})
 }
 
-// A datedFolder is a dated name of a golden file, or of a folder above one.
+// A datedFolder describes a dated prefix of a golden file's name, which may be the whole name. For
+// the name "2026-12-02/prod" and its prefix "2026-12-02", time is that date and rest is "prod".
 type datedFolder struct {
 	time time.Time
-	rest string // the path from there to the capture of the file
+	rest string // the remainder of the golden file's name after the prefix, or "."
 }
 
-// findFailedInSeries returns the searched paths that differ only in their date from a datedFolder, and
-// hold none of the named inputs. It adds the captures that a searched dated folder lacks.
+// findFailedInSeries returns the names of the failed exports in dated series. Such a path lies in a
+// searched directory and differs only in its date from a datedFolder, but contains none of the
+// given inputs. If a searched directory is itself dated, the result also includes the captures that
+// findAbsentFromDay reports as missing from it.
 func (s *Search) findFailedInSeries(inputs []string) (failed []string) {
 	bySeries := make(map[string][]datedFolder)
 	for _, name := range s.stored {
@@ -77,8 +86,12 @@ func (s *Search) findFailedInSeries(inputs []string) (failed []string) {
 	return failed
 }
 
-// findAbsentFromDay returns a name in the dated directory dir for each series that has begun by that
-// date, and has none of inputs in dir. folders are those in the series of dir.
+// findAbsentFromDay returns the names of the captures that are missing from the dated directory
+// dir. For example, if "2026-12-01/prod" has a golden file, the directory "2026-12-02" must contain
+// "prod" too. A series whose first golden file is later than dir is not expected.
+//
+// folders are the datedFolder values in the same series as dir, and inputs are the names of the
+// inputs that were found.
 func findAbsentFromDay(dir string, folders []datedFolder, inputs []string) (absent []string) {
 	day, _ := dated.Parse(dir)
 	seen := lists.Map(lists.Filter(inputs, func(name string) bool { return contains(dir, name) }), seriesOf)

@@ -15,28 +15,33 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// OrphanProblem describes each of Orphans.Names.
+// OrphanProblem is the message for each file in Orphans.Names.
 const OrphanProblem = "the capture of this golden file no longer exists"
 
-// Orphans are the golden files below the searched directories that no capture of a run uses.
+// Orphans describes the golden files that no capture of a run uses, although the run searched the
+// directories in which their captures would be.
 type Orphans struct {
-	// Names has the files whose captures have vanished. Each of them fails a check.
+	// Names lists the golden files whose captures have vanished. Each of them fails a check.
 	Names []string
-	// Obsolete has those of Names that Prune deletes. The others may be the baseline of a renamed
-	// capture.
+	// Obsolete is the subset of Names that Prune deletes. Each of the other files may be the baseline
+	// of a renamed capture.
 	Obsolete []string
-	// Advice says for each of the others how to compare with it, unless the Remedy of the run does.
+	// Advice contains a message for each file in Names that is not obsolete, which tells the user what
+	// to do with the file. A file that the run's Remedy already covers gets no message.
 	Advice []string
 
-	// superseded has the files of old dated captures, which are expected to be deleted.
+	// superseded lists the unused files of a dated series in which the run found a capture that is at
+	// least as new. Users are expected to delete old captures, so these files do not fail a check, but
+	// Prune deletes them.
 	superseded []string
-	// unreadable has the errors from reading those of Names that cannot be read.
+	// unreadable holds the read error of each file in Names that cannot be read.
 	unreadable []error
 	store      golden.Store
 }
 
-// Orphans returns the unused files of the store as it is now. compared must include the result of
-// FailedCaptures. remedy is that of the run, and may be nil.
+// Orphans finds the unused golden files. It lists the store again, and so sees the files that this
+// run has written. compared must include the result of FailedCaptures. remedy is the result of
+// FindRemedy, and may be nil.
 func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans {
 	latest := make(map[string]time.Time)
 	for _, c := range compared {
@@ -55,8 +60,8 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 			continue
 		}
 		orphans.Names = append(orphans.Names, name)
-		// That a capture has a file of its own proves nothing: it may have been accepted under its new
-		// name without a comparison.
+		// Any capture of the same cluster may be this file's capture under a new name, even if it has a
+		// golden file of its own. It may have been accepted under the new name without a comparison.
 		heirs, err := s.capturesOfSameCluster(name, compared, redactions)
 		hasRemedy := func(capture string) bool { return remedy != nil && slices.Contains(remedy.Captures, capture) }
 		place := path.Join(s.root, name)
@@ -87,8 +92,8 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 	return orphans
 }
 
-// capturesOfSameCluster returns the names of those of compared that are of the cluster of the named
-// golden file, or the error from reading that file.
+// capturesOfSameCluster returns the names of the captures in compared that come from the cluster
+// that the named golden file describes. It returns an error if that file cannot be read.
 func (s *Search) capturesOfSameCluster(
 	name string, compared []*golden.Comparison, redactions golden.Redactions,
 ) ([]string, error) {
@@ -101,10 +106,12 @@ func (s *Search) capturesOfSameCluster(
 	return lists.Map(same, func(c *golden.Comparison) string { return c.Capture }), nil
 }
 
-// adviseOnBaseline says how to compare one of captures with the named golden file. Of several, it
-// leaves the choice to the user, because the copy replaces a baseline.
+// adviseOnBaseline returns the message for the named orphan, which may be the baseline of one of
+// the given captures. The message includes a command that copies the orphan over that capture's
+// golden file. With several captures, the message only describes that copy and leaves the choice to
+// the user, because the copy overwrites a baseline.
 func (s *Search) adviseOnBaseline(name string, captures []string) string {
-	current := golden.Store{Dir: s.Store.Dir}.BaselineName(captures[0]) // it may just have been written
+	current := golden.Store{Dir: s.Store.Dir}.BaselineName(captures[0]) // uncached: the file may be new
 	advice := ".\nIf that capture was renamed, replace its golden file like this, and check again:\n  " +
 		s.formatTransfer("cp", name, s.DisplayPath(current))
 	if len(captures) > 1 {
@@ -121,9 +128,10 @@ func (s *Search) RemoveCommand(names ...string) string {
 	return "rm " + strings.Join(lists.Map(lists.Map(names, s.DisplayPath), wording.ShellQuotePath), " ")
 }
 
-// Prune deletes the obsolete files, and those of dated captures that a later capture of the run
-// supersedes. It yields the path of each file, with the error from deleting it, and then the error of
-// each unreadable file, without a path. The caller must not prune under an implied root.
+// Prune returns an iterator that deletes the files in Obsolete, and the dated files that a later
+// capture of the run supersedes. It yields the path of each file together with the error from
+// deleting it. It then yields an empty path and the read error for each unreadable orphan. The
+// caller must not prune if Search.IsRootImplied is true.
 func (o Orphans) Prune() iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, name := range slices.Concat(o.Obsolete, o.superseded) {
@@ -139,8 +147,10 @@ func (o Orphans) Prune() iter.Seq2[string, error] {
 	}
 }
 
-// findsAllCapturesOf reports whether the search covers every capture that could use the named golden
-// file. A dated file may be the baseline of a later day, so it takes a search above all days.
+// findsAllCapturesOf reports whether the search covers every capture that could use the named
+// golden file. A dated file may also be the baseline of a later day. So for
+// "captures/2026-12-02/prod", a search of "captures" is enough, but a search of
+// "captures/2026-12-02" is not.
 func (s *Search) findsAllCapturesOf(name string) bool {
 	return !contains(stdinName, name) && slices.ContainsFunc(s.searched, func(dir string) bool {
 		isAboveAllDays := !dated.HasDate(dir) && dated.HasDate(relative(dir, name))

@@ -12,15 +12,18 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An argument is a searched directory, or a capture that lies in no searched directory.
+// An argument is a path that determines the root: either a searched directory, or a capture that
+// lies outside all searched directories.
 type argument struct {
 	place string
-	// impliedRoot is the searched directory itself, or the parent of the capture.
+	// impliedRoot is the root to use if the argument lies outside the usual roots. It is the searched
+	// directory itself, or the parent directory of the capture.
 	impliedRoot string
 }
 
-// listArguments returns the arguments for the searched places and for all captures that were found.
-// Standard input and pipes have no place, and fit any root.
+// listArguments returns an argument for each searched directory, and for each capture in the list
+// found that lies outside them. It omits captures from standard input or a pipe, which have no path
+// and so fit any root.
 func listArguments(searched []string, found []load.CaptureRef) (arguments []argument) {
 	for _, dir := range searched {
 		arguments = append(arguments, argument{place: dir, impliedRoot: dir})
@@ -37,7 +40,10 @@ func listArguments(searched []string, found []load.CaptureRef) (arguments []argu
 	return arguments
 }
 
-// chooseRoot sets the root to which all arguments lead, or returns an error if there is none.
+// chooseRoot sets s.root and s.IsRootImplied. If s.Root is set, that is the root. Otherwise each
+// argument selects the store's directory or else its parent, if it lies there, and its own
+// impliedRoot if it does not. chooseRoot returns an error if an argument lies outside s.Root, or if
+// two arguments select different roots.
 func (s *Search) chooseRoot() error {
 	store := placeOf(filepath.Clean(s.Store.Dir))
 	s.root = path.Dir(store)
@@ -68,7 +74,8 @@ func (s *Search) chooseRoot() error {
 
 func (a argument) liesIn(root string) bool { return nameFrom(root, a.place) != "" }
 
-// nameFrom is like relative, but resolves symbolic links until root is reached. A checkout may lie
+// nameFrom returns the path from root to place, or "" if place lies outside root. Unlike relative,
+// it resolves symbolic links, but only as far as is needed to reach root. So a checkout may lie
 // below a link, whereas a link below root, such as captures -> /mnt/exports, keeps its own name.
 func nameFrom(root, place string) string {
 	if name := relative(root, place); name != "" || place == path.Dir(place) {
@@ -103,13 +110,14 @@ func anyContains(dirs []string, target string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool { return contains(dir, target) })
 }
 
-// placeOf returns the place of a path as the user typed it.
+// placeOf converts a path, as the user typed it, to an absolute path with forward slashes.
 func placeOf(typed string) string {
 	place, _ := load.SearchRoot(typed)
 	return place
 }
 
-// display returns place as a shell word, relative to the working directory if it lies in it.
+// display formats an absolute path for a message. The result is quoted for a shell, and is relative
+// to the working directory if the path lies in that directory.
 func display(place string) text.Untrusted {
 	return text.Untrusted(load.QuoteArg(cmp.Or(relative(placeOf("."), place), place)))
 }
