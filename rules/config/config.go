@@ -46,8 +46,8 @@ type File struct {
 	// Suppressions are tried in order; the first unexpired entry that matches a finding suppresses
 	// it.
 	Suppressions []Located[Suppression]
-	// Rebuilt has doublestar.Match patterns for the names of the captures whose cluster is built
-	// anew in each run.
+	// Rebuilt lists doublestar.Match patterns for the names of the captures whose cluster is created
+	// from scratch in each run, as in a test.
 	Rebuilt []Located[string]
 	// RemovedProfile and RemovedProfiles are decoded only to explain that these keys were removed.
 	// They are zero in a parsed file. An empty key is accepted, because "config init" wrote one.
@@ -95,9 +95,9 @@ type Suppression struct {
 	Expires string `json:"expires,omitempty"`
 }
 
-// UnmarshalYAML decodes a suppression strictly. A key that limits the suppression must have a
-// value, because an empty one, as an unset variable leaves it in a template, would remove the
-// limit.
+// UnmarshalYAML decodes a suppression, and rejects unknown keys. It also rejects an empty value for
+// entity, capture or expires. An unset variable in a template can leave such a value, which would
+// silently widen the suppression.
 func (s *Suppression) UnmarshalYAML(node ast.Node) error {
 	type plain Suppression
 	if err := yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(s), yaml.Strict()); err != nil {
@@ -118,8 +118,9 @@ func (s *Suppression) UnmarshalYAML(node ast.Node) error {
 }
 
 // Parse decodes and validates a configuration file. name identifies the file in messages.
-// customRules are the caller's own rules, which the file may configure like built-in rules. Without
-// any, entries for ids that start with lint.CustomRulePrefix are accepted and have no effect.
+// customRules are the caller's own rules, which the file may configure like built-in rules. If
+// there are no custom rules, entries for ids that start with lint.CustomRulePrefix are accepted and
+// have no effect.
 //
 // The error is a *multierror.Error with one *Mistake per mistake, sorted by position and printed
 // one per line. Unknown keys and values of the wrong type do not hide other mistakes; a YAML syntax
@@ -165,7 +166,8 @@ func (v *validator) addMistake(pos Position, message string, args ...any) {
 	v.mistakes = append(v.mistakes, &Mistake{v.file.Name, pos, fmt.Sprintf(message, args...)})
 }
 
-// err returns the mistakes, sorted by position. Beyond maxReportedMistakes, it only counts them.
+// err returns the collected mistakes as one error, sorted by position, or nil if there are none. It
+// lists at most maxReportedMistakes, followed by the number of the remaining ones.
 func (v *validator) err() error {
 	slices.SortFunc(v.mistakes, func(a, b *Mistake) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Message, b.Message))
@@ -272,7 +274,7 @@ func (v *validator) checkSuppression(entry *Located[Suppression]) {
 	}
 }
 
-// checkPattern adds a mistake unless pattern is valid for entities and names of captures.
+// checkPattern adds a mistake unless pattern is a valid glob pattern for entities or capture names.
 func (v *validator) checkPattern(pos Position, pattern string) {
 	if err := validatePattern(pattern); err != nil {
 		v.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
@@ -325,7 +327,8 @@ const FileName = ".restate-lint.yaml"
 // misspelledFileName is a common misspelling of FileName, which is reported as an error.
 const misspelledFileName = ".restate-lint.yml"
 
-// nearestFiles has the results of find by directory. The captures of a series share their ancestors.
+// nearestFiles caches the path of the nearest configuration file for each directory. That saves
+// lookups, because many captures share their parent directories.
 type nearestFiles map[string]string
 
 // find searches dir and its ancestors for FileName, and returns the absolute path of the nearest
@@ -352,7 +355,8 @@ func (known nearestFiles) find(dir string) (string, error) {
 	return file, err
 }
 
-// findIn is find without the ancestors of dir.
+// findIn returns the path of the configuration file in dir itself, or "" if there is none. It
+// returns the same errors as find.
 func findIn(dir string) (string, error) {
 	file := filepath.Join(dir, FileName)
 	info, err := os.Lstat(file)

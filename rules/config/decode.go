@@ -135,8 +135,9 @@ func checkText(text []byte) error {
 // pruneInvalid removes the entries that cannot be decoded from the YAML tree at node, and returns
 // their errors. It is needed because the YAML library stops at the first error.
 //
-// tryDecode decodes a document that contains nothing but its argument, in the place of node. keep
-// is false if node is invalid as a whole, so that the caller has to remove it.
+// tryDecode tests one part of the tree in isolation. It decodes a minimal document in which its
+// argument takes the position of node. keep is false if node is invalid as a whole, so that the
+// caller has to remove it.
 func pruneInvalid(node ast.Node, tryDecode func(ast.Node) error) (keep bool, errs []error) {
 	err := tryDecode(node)
 	if err == nil {
@@ -156,7 +157,8 @@ func pruneInvalid(node ast.Node, tryDecode func(ast.Node) error) (keep bool, err
 	return false, []error{err}
 }
 
-// pruneMapping applies pruneInvalid to each value of node, as the only entry of the mapping.
+// pruneMapping calls pruneInvalid on each value of the mapping node, and removes the invalid
+// entries. It tests each value in a mapping that contains only that entry.
 func pruneMapping(node *ast.MappingNode, tryDecode func(ast.Node) error) (errs []error) {
 	var kept []*ast.MappingValueNode
 	for _, entry := range node.Values {
@@ -172,7 +174,8 @@ func pruneMapping(node *ast.MappingNode, tryDecode func(ast.Node) error) (errs [
 	return errs
 }
 
-// pruneSequence applies pruneInvalid to each element of node, as the only element of the sequence.
+// pruneSequence calls pruneInvalid on each element of the sequence node, and removes the invalid
+// elements. It tests each element in a sequence that contains only that element.
 func pruneSequence(node *ast.SequenceNode, tryDecode func(ast.Node) error) (errs []error) {
 	tryElement := func(element ast.Node) error {
 		sequence := ast.Sequence(node.Start, node.IsFlowStyle)

@@ -30,7 +30,8 @@ type Resolver struct {
 // A Resolution is the configuration of one capture. Captures with the same Path share their File
 // and their Suppressor.
 type Resolution struct {
-	// Path is the path of the file, or empty if none applies. File then has the defaults.
+	// Path is the path of the configuration file. It is empty if no file applies, and File then holds
+	// the default configuration.
 	Path string
 	// Origin describes how the file was selected, such as "nearest to the capture".
 	Origin     string
@@ -38,12 +39,17 @@ type Resolution struct {
 	Suppressor *Suppressor
 }
 
-// AddCapture makes the patterns of the file match capture by its place on disk, and not only by the
-// name that the command line gave it. Call it before checking the capture.
+// AddCapture records the location of a capture on disk, so that the patterns in the configuration
+// file can match its path as well as its name, which depends on the command line. Call it before
+// checking the capture.
 func (r Resolution) AddCapture(capture load.CaptureRef) { r.Suppressor.names.add(capture) }
 
-// IsRebuilt reports whether the file declares that the cluster of the named capture is built anew
-// in each run. The captures of several runs, such as first/ci.tar and second/ci.tar, share one name.
+// IsRebuilt reports whether the named capture matches a pattern under the key rebuilt, which
+// declares that its cluster is created from scratch in each run.
+//
+// A pattern may omit the extension of an archive, and also matches a capture by its name alone. For
+// example, if two runs pass first/ci.tar and second/ci.tar, both captures are named ci.tar, and the
+// pattern "ci" matches both.
 func (r Resolution) IsRebuilt(capture string) bool { return r.Suppressor.isRebuilt(capture) }
 
 func (s *Suppressor) isRebuilt(capture string) bool {
@@ -53,10 +59,13 @@ func (s *Suppressor) isRebuilt(capture string) bool {
 }
 
 // Resolve returns the configuration of the capture at capturePath, which is empty for a capture
-// that is not on disk. The search finds the nearest file in or above the capture's directory, or
-// else in or above the working directory. It fails on a file named .restate-lint.yml, on a
-// FileName that is not a regular file, and with the errors of Read. After an error of Read,
-// the result has only Path and Origin.
+// that is not on disk. Unless r.Path or r.IgnoreFiles is set, Resolve uses the nearest
+// configuration file in or above the capture's directory, or else in or above the working
+// directory.
+//
+// It returns an error if it finds a file named .restate-lint.yml, or a FileName that is not a
+// regular file. It also returns any error from Read, in which case only Path and Origin are set in
+// the result.
 func (r *Resolver) Resolve(capturePath string) (Resolution, error) {
 	path, origin, err := r.selectFile(capturePath)
 	if err != nil {
@@ -118,9 +127,10 @@ func (r *Resolver) suppressorOf(path string) (_ *Suppressor, err error) {
 	return suppressor, nil
 }
 
-// BundledNotice returns a warning if the search has found the file of resolved in the directory of
-// capture, so that it may come from an untrusted party. Otherwise it returns nil. remedy is how the
-// user can ignore that file, such as "Use --no-config".
+// BundledNotice returns a warning if the configuration file in resolved was found in the capture's
+// own directory. Such a file may come from an untrusted party, and can hide findings. BundledNotice
+// returns nil for any other file, and for a file that the user selected with r.Path. remedy is the
+// start of a sentence that explains how to ignore the file, such as "Use --no-config".
 func (r *Resolver) BundledNotice(resolved Resolution, capture load.CaptureRef, remedy string) *analyze.ConfigNotice {
 	isOneDirectory := capture.Path != "" && capture.Parts == nil
 	if r.Path != "" || !isOneDirectory || resolved.Path != filepath.Join(capture.Path, FileName) {
@@ -132,8 +142,10 @@ func (r *Resolver) BundledNotice(resolved Resolution, capture load.CaptureRef, r
 	return &notice
 }
 
-// Remarks returns the Suppressor.Remarks of all files that Resolve has read, sorted. Each has the
-// path of its file, and not only the base name, so they are for messages and not for reports.
+// Remarks returns the notices about unused, expired and retired suppressions in all files that
+// Resolve has read, in sorted order. Unlike those of Suppressor.Remarks, each notice contains the
+// path of its file, and not only the base name. So they are meant for messages, and not for
+// reports.
 func (r *Resolver) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, suppressor := range r.suppressors {
 		for _, remark := range suppressor.Remarks() {
