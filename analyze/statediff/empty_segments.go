@@ -16,7 +16,8 @@ import (
 // members stored are then lost, and the metadata keeps no trace of them. Measured with Restate
 // 1.7.12: one stale member sealed three segments as empty, which lost 31 acknowledged writes.
 
-// AbsentMemberSegments returns the segments that the findings report for an absent member.
+// AbsentMemberSegments returns the segments whose nodesets contain an absent node, according to the
+// findings of the state.
 func (state *State) AbsentMemberSegments() lint.Set {
 	var sets []lint.Set
 	for _, f := range state.Findings {
@@ -27,7 +28,8 @@ func (state *State) AbsentMemberSegments() lint.Set {
 	return lint.Union(sets...)
 }
 
-// openSegments returns the value of State.OpenSegments.
+// openSegments computes State.OpenSegments: the base LSN of each open segment that has an absent
+// member.
 func (state *State) openSegments() map[cluster.LogletID]cluster.LSN {
 	open := make(map[cluster.LogletID]cluster.LSN)
 	for _, r := range state.AbsentMemberSegments().Ranges {
@@ -42,8 +44,9 @@ func (state *State) openSegments() map[cluster.LogletID]cluster.LSN {
 	return open
 }
 
-// sealedAsEmpty returns the segments that had an absent member in the earlier state, and that left
-// their chains without a trim.
+// sealedAsEmpty returns the segments that had an absent member in the earlier state, and that have
+// since disappeared from their logs without being trimmed. Restate sealed such a segment as empty,
+// and replaced it.
 func (c *comparer) sealedAsEmpty() lint.Set {
 	exposed := c.before.AbsentMemberSegments()
 	if exposed.IsZero() || !c.canShowRepair() {
@@ -61,8 +64,8 @@ func (c *comparer) sealedAsEmpty() lint.Set {
 	return exposed.Intersect(lint.NewSet(lint.SegmentUnit, replaced...))
 }
 
-// skippedIndexes returns the segments that the chain of log lacks, although no trim can have
-// removed them: a trim removes only the start of a chain.
+// skippedIndexes returns the ranges of segment indexes that are missing from the chain of log, and
+// that a trim cannot explain, because a trim removes only the start of a chain.
 func skippedIndexes(log *snapshots.Log) []lint.Range {
 	var skipped []lint.Range
 	var next uint64 // the index that follows the previous segment
@@ -86,8 +89,8 @@ func skippedIndexes(log *snapshots.Log) []lint.Range {
 	return skipped
 }
 
-// isReplaced reports whether a later segment or a seal marker stands in the place of the segment
-// with the given index and base LSN. log may be nil.
+// isReplaced reports whether the segment with the given index and base LSN was replaced in log,
+// which means that a later segment or a seal marker begins at the same LSN. log may be nil.
 func isReplaced(log *snapshots.Log, index cluster.SegmentIndex, base cluster.LSN) bool {
 	if log == nil {
 		return false
@@ -103,13 +106,17 @@ func isReplaced(log *snapshots.Log, index cluster.SegmentIndex, base cluster.LSN
 const SealedEmptyCaveat = "An empty segment is normal if its log was idle and its sequencer was running, " +
 	"but otherwise its records may be lost, so keep the disks of its absent members."
 
-// EmptySegmentFact is the fact of the event for logs whose open segment was sealed as empty, while
-// a member of it was removed too early between the same two states, possibly before that seal.
-// FactChange.Before has the index of the segment as its Number, and FactChange.After has those
-// members as its Nodes. For a member that was absent before, see FindingSealedEmpty.
+// EmptySegmentFact is the Event.Fact for a log in which two things happened between the two states:
+// its open segment was sealed as empty, and a member of that segment was removed too early. If the
+// removal came first, records may be lost.
+//
+// FactChange.Before.Number is the index of the segment, and FactChange.After.Nodes lists the
+// removed members. If a member was already absent in the earlier state, FindingSealedEmpty is
+// reported instead.
 const EmptySegmentFact = "empty segment"
 
-// addEmptySegments adds the changes of EmptySegmentFact.
+// addEmptySegments adds a change of EmptySegmentFact for each log whose open segment was sealed as
+// empty, if a member of that segment became absent between the two states.
 func (c *comparer) addEmptySegments(changes factChanges) {
 	wasAbsent, isAbsent := c.before.absentMembers(), c.after.absentMembers()
 	if len(isAbsent) == 0 {
@@ -130,10 +137,13 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 	}
 }
 
-// membersOfSuccessor returns the nodeset of the segment of log that directly replaced empty, or nil
-// if that segment is gone too. Its members were present at the seal: Restate chooses no removed or
-// disabled node, even if `restatectl logs reconfigure --nodeset` names it (measured with 1.7.12). A
-// later segment proves nothing, because an id can return.
+// membersOfSuccessor returns the nodeset of the segment in log that directly replaced the given
+// empty segment, or nil if that successor is gone too.
+//
+// The members of the successor were still present when the empty segment was sealed, because
+// Restate does not choose a removed or disabled node, even if `restatectl logs reconfigure
+// --nodeset` lists it (measured with 1.7.12). The nodeset of a later segment would not prove that,
+// because an id can be registered again.
 func membersOfSuccessor(log *snapshots.Log, empty *snapshots.Segment) []cluster.NodeID {
 	for _, segment := range log.Segments {
 		if segment.Index == empty.Index+1 && segment.BaseLSN == empty.BaseLSN && segment.Placement != nil {

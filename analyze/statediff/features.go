@@ -21,7 +21,8 @@ const FeaturesFact = "features"
 // single capture does not show the loss, so no State has that finding.
 const FeaturesLostRule = "cluster-features-lost"
 
-// addFeatures adds FeaturesFact if s has the whole nodes configuration of the metadata store.
+// addFeatures adds FeaturesFact to the state. It does nothing unless s contains the complete nodes
+// configuration from the metadata store, as opposed to a node's cached copy.
 func (state *State) addFeatures(s *snapshots.Snapshot) {
 	if !s.IsFullyCaptured(documents.NodesConfig) || s.IsFromCache(documents.NodesConfig) {
 		return
@@ -73,7 +74,8 @@ func (c FindingChange) IsFeatureLoss() bool {
 	return c.Rule == FeaturesLostRule && c.Kind == FindingNew
 }
 
-// featureLossAdvice stands in for the plan of check, which cannot see the loss.
+// featureLossAdvice is printed with a loss of features. The check command cannot plan a repair for
+// that loss, because a single capture does not show it.
 const featureLossAdvice = "No tested repair is known for lost features. Avoid restarting nodes, and stop clients " +
 	"from repeating earlier requests. Keep all disks and snapshots, and ask Restate's developers how to restore " +
 	"the features."

@@ -6,8 +6,8 @@ import (
 	"restate-lint/analyze"
 )
 
-// Health is the entity that has the facts about availability, data safety and fault tolerance. An
-// analyze.Model adds them.
+// Health is the entity whose facts describe the cluster's availability, data safety and fault
+// tolerance. An analyze.Model adds these facts to a state.
 var Health = analyze.Entity{Kind: analyze.HealthEntity}
 
 // The names of the facts of Health.
@@ -15,7 +15,7 @@ const (
 	// ServiceFact is the observed availability.
 	ServiceFact = "service"
 	// ConfiguredServiceFact is the availability that follows from the configuration if all nodes are
-	// up. A state has it only in place of ServiceFact.
+	// up. A state contains this fact only if it lacks ServiceFact.
 	ConfiguredServiceFact = "service by configuration"
 	DataFact              = "data"
 	ToleranceFact         = "fault tolerance"
@@ -52,7 +52,8 @@ func (state *State) HealthOf(name string) HealthValue {
 	return HealthValue(state.Facts[Health][name].Text)
 }
 
-// IsServiceObserved reports whether the capture asked nodes, whether or not they responded.
+// IsServiceObserved reports whether the capture tried to observe the availability by querying
+// nodes, whether or not they responded.
 func (state *State) IsServiceObserved() bool {
 	_, isObserved := state.Facts[Health][ServiceFact]
 	return isObserved
@@ -85,9 +86,10 @@ func (c *comparer) compareHealth(changes factChanges) {
 	c.addFirstObservedOutage(changes)
 }
 
-// laterHealth returns the named fact of Health in the later state, where a missing fact counts as
-// Unknown. isComparable is false if the fact may be missing only because the later capture is of
-// another kind: it is less complete, or has ServiceFact in place of ConfiguredServiceFact.
+// laterHealth returns the value of the named fact of Health in the later state, or Unknown if the
+// fact is missing. isComparable is false if the fact may be missing for a reason other than a
+// change of the cluster: the later capture is less complete, or it contains ServiceFact in place of
+// ConfiguredServiceFact.
 func (c *comparer) laterHealth(name string) (value analyze.FactValue, isComparable bool) {
 	if concluded, exists := c.after.Facts[Health][name]; exists {
 		return concluded, true
@@ -96,9 +98,9 @@ func (c *comparer) laterHealth(name string) (value analyze.FactValue, isComparab
 	return unknownHealth, !isOtherKindOfCapture
 }
 
-// isInconclusive reports whether a fact of Health changes from or to Unknown while one of the
-// captures was not checked. Such a capture concludes nothing, not even that health is unknown. A
-// change to an outage always counts.
+// isInconclusive reports whether a change of a fact of Health should be ignored, because it is from
+// or to Unknown and one of the captures could not be checked. Such a capture supports no
+// conclusion, not even that the health is unknown. A change to an outage is never ignored.
 func (c *comparer) isInconclusive(was, now analyze.FactValue) bool {
 	if c.Unchecked == nil || HealthValue(now.Text) == Outage {
 		return false
@@ -106,8 +108,9 @@ func (c *comparer) isInconclusive(was, now analyze.FactValue) bool {
 	return was.Equal(unknownHealth) || now.Equal(unknownHealth)
 }
 
-// addFirstObservedOutage adds an outage as a change from Unknown if the earlier state did not
-// observe the service. An earlier state without any facts, as for a new report, gives no change.
+// addFirstObservedOutage adds a change from Unknown to Outage if the later state is an outage, and
+// the earlier state did not observe the availability. It adds nothing if the earlier state has no
+// facts at all, as for a capture without a golden file.
 func (c *comparer) addFirstObservedOutage(changes factChanges) {
 	service := c.after.Facts[Health][ServiceFact]
 	wasUnobserved := len(c.before.Facts) > 0 && c.before.Facts[Health][ServiceFact].Text == ""
@@ -122,7 +125,8 @@ var healthRanks = map[HealthValue]int{Degraded: 1, Outage: 2, DataAtRisk: 1, Dat
 // IsAboutHealth reports whether the event is a change of a fact of Health.
 func (e Event) IsAboutHealth() bool { return e.Kind == Health.Kind }
 
-// isHealthDecline reports whether a fact of Health is known to be worse than it was known to be.
+// isHealthDecline reports whether the event changes a fact of Health to a worse value, according to
+// healthRanks. A change from Unknown to a bad value counts, but a change to Unknown does not.
 func (e Event) isHealthDecline() bool {
 	if !e.IsAboutHealth() {
 		return false
@@ -145,7 +149,8 @@ func (d *Difference) HealthBecameUnknown() bool {
 	return slices.ContainsFunc(d.Events, Event.makesHealthUnknown)
 }
 
-// IsOutage reports whether the later state is an outage, and the earlier one is not known to be.
+// IsOutage reports whether an outage has begun: the cluster has an outage in the later state, and
+// was not known to have one in the earlier state.
 func (d *Difference) IsOutage() bool {
 	return slices.ContainsFunc(d.Events, func(e Event) bool {
 		return e.Kind == Health.Kind && e.Fact == ServiceFact && HealthValue(e.Entities[0].After.Text) == Outage

@@ -13,7 +13,8 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// An Identity tells clusters apart. Either field is empty if it is unknown.
+// An Identity identifies a cluster by its name and its fingerprint. Either field is empty if it is
+// unknown.
 type Identity struct {
 	Name string
 	// Fingerprint is the printed cluster fingerprint. In a golden file, it may be redacted.
@@ -28,9 +29,9 @@ func NewIdentity(name string, fingerprint cluster.Fingerprint) Identity {
 	return Identity{name, fmt.Sprint(fingerprint)}
 }
 
-// Contradicts reports whether the fingerprints differ or, without both fingerprints, the names do.
-// A cluster never changes its fingerprint, but a server that starts on an empty volume creates a
-// new cluster.
+// Contradicts reports whether id and other are known to identify different clusters. It compares
+// the fingerprints if both are known, and otherwise the names if both are known. A cluster never
+// changes its fingerprint, but a server that starts on an empty volume creates a new cluster.
 func (id Identity) Contradicts(other Identity) bool {
 	if id.Fingerprint != "" && other.Fingerprint != "" {
 		return !isSameFingerprint(id.Fingerprint, other.Fingerprint)
@@ -38,7 +39,8 @@ func (id Identity) Contradicts(other Identity) bool {
 	return id.Name != "" && other.Name != "" && id.Name != other.Name
 }
 
-// A Stamp is all that Relate needs to know about a capture.
+// A Stamp summarizes a capture for Relate: which cluster it comes from, the versions of its
+// documents, and when they were read.
 type Stamp struct {
 	Identity
 	Versions Versions
@@ -80,8 +82,9 @@ func (state *State) Stamp() Stamp {
 	return Stamp{identity, state.Versions, state.hasNoServices(), state.provenance}
 }
 
-// A Continuity says how a capture relates to the one before it. The zero value means that it
-// continues that capture. At most one field is set.
+// A Continuity describes whether a capture can be a later state of the same cluster as the capture
+// before it. The zero value means that it can, and we then say that it continues that capture. At
+// most one field is set.
 type Continuity struct {
 	// IdentityWarning is a sentence that warns that the two captures belong to different clusters.
 	IdentityWarning string `json:"identity_warning,omitempty"`
@@ -112,18 +115,21 @@ const (
 	OlderInStore OlderCause = "store"
 	// OlderInCache means that the document is the copy of a node, which may lag behind the store.
 	OlderInCache OlderCause = "cache"
-	// OlderByOverlap means that the captures were taken at the same time, so their order is unknown.
+	// OlderByOverlap means that the captures overlap in time, so it is unknown which read the document
+	// first.
 	OlderByOverlap OlderCause = "overlap"
 )
 
-// Relate returns how the capture after relates to the capture before. An unknown name, fingerprint
-// or version contradicts nothing.
+// Relate decides whether the second capture continues the first, or else comes from another cluster
+// or contains older documents. A name, fingerprint or version that is unknown in either capture is
+// not compared.
 func Relate(before, after Stamp) Continuity {
 	return storedState{before, before.Provenance, before.Provenance}.relate(after)
 }
 
-// A storedState has the latest known versions of a metadata store, each with the capture that read
-// it.
+// A storedState holds the identity of a cluster, and the latest known versions of the documents in
+// its metadata store. nodesRead and logsRead describe the captures from which these two versions
+// were read.
 type storedState struct {
 	Stamp
 	nodesRead, logsRead Provenance
@@ -164,7 +170,9 @@ func identityWarning(before, after Stamp) string {
 // maxReadDelay is how long after its last known time a capture may still have read a document.
 const maxReadDelay = 3 * time.Second
 
-// overlaps reports whether one of two captures was taken while the other, a full capture, ran.
+// overlaps reports whether two captures may have been taken at the same time, allowing for
+// maxReadDelay. It returns false unless at least one of them is a full capture that recorded its
+// start.
 func (p Provenance) overlaps(other Provenance) bool {
 	if p.Began.IsZero() && other.Began.IsZero() {
 		return false
@@ -189,7 +197,7 @@ func (c Continuity) IsOtherCluster() bool { return c.IdentityWarning != "" }
 // IsOlder reports whether the later capture has older metadata, for whatever cause.
 func (c Continuity) IsOlder() bool { return len(c.OlderDocuments) > 0 }
 
-// Has reports whether a document is older for the given cause.
+// Has reports whether OlderDocuments includes a document with the given cause.
 func (c Continuity) Has(cause OlderCause) bool {
 	return slices.ContainsFunc(c.OlderDocuments, func(older OlderDocument) bool { return older.Cause == cause })
 }
@@ -215,15 +223,19 @@ func (c Continuity) Warnings() (warnings []string) {
 
 // A Lineage relates each capture of a series to those before it. The zero value is an empty series.
 type Lineage struct {
-	// current has the identity and the latest stored versions of the cluster of the last capture.
-	// former is the same for the cluster before that, or nil.
+	// current holds the identity and the latest stored versions of the cluster from which the last
+	// capture came. former holds the same for the previous cluster in the series, or is nil.
 	current storedState
 	former  *storedState
 }
 
-// Add appends a capture to the series, and returns how it relates to the last one that showed the
-// metadata store. After a restore or a change of cluster, the series goes on from next. If the
-// series returns from another cluster, next is related to the last capture of its own.
+// Add appends a capture to the series, and reports whether it continues the earlier captures. It
+// compares each document's version with the last version that was read from the metadata store, and
+// not from a node's cache.
+//
+// After a restore or a change of cluster, later captures are compared with this new capture. If the
+// series switches to another cluster and then returns, the returning capture is compared with the
+// last capture of its own cluster.
 func (l *Lineage) Add(next Stamp) Continuity {
 	if l.former != nil && l.current.Contradicts(next.Identity) && !l.former.Contradicts(next.Identity) {
 		l.current, l.former = *l.former, new(l.current)

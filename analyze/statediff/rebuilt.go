@@ -7,18 +7,21 @@ import (
 	"restate-lint/analyze"
 )
 
-// historyFacts names, for each kind of entity, the durable fact that differs between two clusters
-// that one script has built.
+// historyFacts maps a kind of entity to the fact that WithoutHistory removes. Golden files store
+// these facts, but their values differ even between two clusters that the same script has built.
 var historyFacts = map[analyze.EntityKind]string{
 	analyze.ClusterEntity:   "fingerprint", // random
 	analyze.PartitionEntity: "replicas",    // depend on the order in which the workers became active
 	analyze.ServiceEntity:   "deployment",  // has a random id
 }
 
-// WithoutHistory returns a copy of a durable state for a cluster that is built anew for each
-// capture. It keeps the shape of the cluster, its settings, its health and its findings. Compare
-// does not expect such a state to have evolved from the earlier one: a missing log or feature, and
-// a node id with another name, are ordinary changes.
+// WithoutHistory returns a copy of a DurableState for a rebuilt cluster, which is one that is
+// created from scratch for each capture. The copy keeps the cluster's structure, settings, health
+// and findings. It omits what differs between two such clusters: historyFacts, the document
+// versions, and the members of segments.
+//
+// Compare does not expect such a state to have evolved from the earlier one. A missing log or
+// feature, or a node id with another name, is then an ordinary change.
 func (state *State) WithoutHistory() *State {
 	shape := &State{
 		Facts:         make(analyze.FactTable, len(state.Facts)),
@@ -44,8 +47,8 @@ func (state *State) WithoutHistory() *State {
 // IsRebuilt reports whether the state is a result of WithoutHistory.
 func (state *State) IsRebuilt() bool { return state.isRebuilt }
 
-// isOtherClusterBy reports whether the later state is that of a cluster with another value of fact,
-// which is "fingerprint" or "name".
+// isOtherClusterBy reports whether the difference is discontinuous, and the given fact of the
+// cluster has changed. That fact is "fingerprint" or "name".
 func (d *Difference) isOtherClusterBy(fact string) bool {
 	changesFact := func(e Event) bool { return e.Kind == analyze.ClusterEntity && e.Fact == fact }
 	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, changesFact)
@@ -55,8 +58,9 @@ func (d *Difference) isOtherClusterBy(fact string) bool {
 // does not explain.
 const addressAdvice = "First check the address from which you exported: the cluster there has another name. "
 
-// newClusterAdvice follows the difference between a golden file and another cluster. The warning
-// comes first, because the setting would hide the loss.
+// newClusterAdvice is printed if a capture has another cluster fingerprint than its golden file. It
+// warns of data loss before it mentions the setting rebuilt, because that setting would hide the
+// loss.
 const newClusterAdvice = "If this cluster should have kept its data, it may have started on an empty volume: " +
 	"keep the old volumes, and do not accept this report. If you build a new cluster in each run, " +
 	"add `rebuilt: [NAME]` to .restate-lint.yaml, with the name of the capture."

@@ -7,15 +7,16 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-// A Record is the part of a finding that is compared, and that a golden file stores. It has no
-// wording.
+// A Record is the part of a finding that is compared, and that a golden file stores. The finding's
+// text is not compared.
 type Record struct {
 	Fingerprint string
-	// Rule and Subject are those that the fingerprint names. A record from a golden file has only
-	// the outermost entity of the subject.
+	// Rule and Subject are the rule id and the subject that are encoded in Fingerprint. In a record
+	// from a golden file, Subject holds only the outermost entity, such as the log of a segment.
 	Rule    string
 	Subject lint.Subject
-	// Severity and Suppressed are those of the worst range, if Affected is not empty.
+	// Severity and Suppressed describe the whole finding. If Affected is not empty, they are taken
+	// from its worst range.
 	Severity   lint.Severity
 	Suppressed bool
 	Affected   lint.Set
@@ -23,14 +24,15 @@ type Record struct {
 	Finding *lint.Finding
 }
 
-// RecordOf returns the record of f, which refers to f.
+// RecordOf returns the Record for f. Its field Finding points to f, and not to a copy.
 func RecordOf(f *lint.Finding) Record {
 	return Record{f.Fingerprint, f.Rule, f.Subject, f.Severity, f.Suppressed != nil, f.Affected, f}
 }
 
-// Identity returns the key by which the records of two states are compared. It is the fingerprint,
-// except that records with a set lose their "#2": a partition is affected by the same problem even
-// if another cause or another detail moves it to another finding.
+// Identity returns the key by which the records of two states are matched. It is the fingerprint,
+// except that a record with an affected set loses a suffix such as "#2". That suffix numbers the
+// findings of one rule about one subject. Without it, a partition that moves between two such
+// findings, because a cause or another detail changed, still counts as having the same problem.
 func (r Record) Identity() string {
 	if i := strings.LastIndexByte(r.Fingerprint, '#'); i >= 0 && !r.Affected.IsZero() {
 		return r.Fingerprint[:i]
@@ -51,8 +53,8 @@ func (r Record) WithAffected(set lint.Set) Record {
 	return r
 }
 
-// Title returns the title of the Finding. Without one, it returns the fingerprint and the set, as in
-// "nodeset-removed-node@node/N4: 6 segments of logs 0-3".
+// Title returns r.Finding.Title. If r.Finding is nil, it returns the fingerprint and the affected
+// set, as in "nodeset-removed-node@node/N4: 6 segments of logs 0-3".
 func (r Record) Title() string {
 	switch {
 	case r.Finding != nil:
@@ -75,8 +77,8 @@ func (r Record) elements() lint.Set {
 	return lint.Set{Ranges: []lint.Range{element}}
 }
 
-// part returns the record narrowed to those of its elements that are in set, with the severities
-// that they have there. ok is false if there are none.
+// part returns a copy of r that affects only the elements that are also in the given set. Their
+// severities are taken from that set. ok is false if there are no such elements.
 func (r Record) part(set lint.Set) (part Record, ok bool) {
 	common := set.Intersect(r.elements())
 	if common.IsZero() || r.Affected.IsZero() {
@@ -87,8 +89,8 @@ func (r Record) part(set lint.Set) (part Record, ok bool) {
 }
 
 // entity returns the log, partition, deployment or node that r is about, or else the whole cluster.
-// A finding with a set is about the cluster: the absence of a node does not resolve the references
-// to it.
+// It also returns the whole cluster for a finding with an affected set. Otherwise a finding about
+// the segments that reference a node would count as resolved merely because that node is absent.
 func (r Record) entity() analyze.Entity {
 	if !r.Affected.IsZero() {
 		return analyze.WholeCluster
@@ -106,7 +108,8 @@ func (r Record) entity() analyze.Entity {
 	return analyze.WholeCluster
 }
 
-// SplitRecords returns the findings of the records that have one, and the other records.
+// SplitRecords separates records by their origin. It returns the Finding of each record that has
+// one, and in stored, the remaining records, which come from a golden file.
 func SplitRecords(records []Record) (findings []lint.Finding, stored []Record) {
 	for _, r := range records {
 		if r.Finding != nil {

@@ -10,8 +10,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// UniformValueFact is the only fact of a server setting that has the same value on all nodes. Any
-// other setting has one fact for each node, such as "N1".
+// UniformValueFact is the name of the fact that holds a server setting's value if it is the same on
+// all nodes. The setting then has no other facts. If the values differ, the setting instead has one
+// fact for each node, with a name such as "N1".
 const UniformValueFact = "value"
 
 // ReportingNodesFact is the fact of the cluster that lists the nodes that reported their settings.
@@ -40,12 +41,13 @@ func (state *State) settingOn(setting analyze.Entity, node cluster.NodeID) analy
 	return analyze.FactValue{Text: value}
 }
 
-// neverWithheld are the values that a capture shows for every setting, secret or not.
+// neverWithheld are the values that a capture includes even for a secret setting. Any other value
+// of such a setting is withheld (see analyze.FactValue.Withheld).
 var neverWithheld = []string{"null", "true", "false", "[]"}
 
-// isDefaultSetting reports whether e is a setting, and its fact does not differ from the default on
-// any node that the fact applies to. A withheld value differs only from a default that would not
-// have been withheld.
+// isDefaultSetting reports whether e is a setting whose named fact equals the default on every node
+// that the fact applies to. It returns false if a default is unknown. A withheld secret value is
+// assumed to equal the default, unless the default is in neverWithheld.
 func (state *State) isDefaultSetting(e analyze.Entity, fact string) bool {
 	if e.Kind != analyze.SettingEntity {
 		return false
@@ -76,8 +78,9 @@ func comparableNodes(before, after *State) []cluster.NodeID {
 	})
 }
 
-// compareSetting adds a change if the setting differs on any of nodes. Its values are "200" and
-// "50", or "200 on N1" and "50 on N1" if only some of the nodes changed.
+// compareSetting adds a change if the setting's value differs between the two states on any of the
+// given nodes. The old and the new value of the change are printed like "200" and "50", or like
+// "200 on N1" and "50 on N1" if only some of the nodes changed.
 func (c *comparer) compareSetting(setting analyze.Entity, nodes []cluster.NodeID, changes factChanges) {
 	changed := lists.Filter(nodes, func(node cluster.NodeID) bool {
 		return !c.before.settingOn(setting, node).Equal(c.after.settingOn(setting, node))

@@ -10,8 +10,9 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// A trimmed segment can stay in its chain until the next trim. Only the log servers show that it is
-// trimmed, so an export reports errors about it that a full capture has already seen end.
+// A trimmed segment can stay in its chain until the next trim. Only the log servers know that it is
+// trimmed, and an export does not query them. So an export can still report an error about a
+// segment that an earlier full capture showed to be trimmed.
 
 // TrimmedSegments returns the segments that are still in their chains, but below the trim point. A
 // golden file records that only for the segments with an absent member.
@@ -30,9 +31,10 @@ func (state *State) TrimmedSegments() lint.Set {
 	})
 }
 
-// WithTrimmed returns the state of a capture as it is if the given segments are trimmed, as an
-// earlier capture showed. The findings about their data become less severe, and lose their effects.
-// The receiver is not modified, and is returned if nothing differs.
+// WithTrimmed returns a copy of the state in which the given segments count as trimmed, for use
+// when an earlier capture showed that they are. Findings about the data in those segments become
+// less severe, and the findings about data that only they caused are dropped. The receiver is not
+// modified, and is itself returned if nothing would change.
 func (state *State) WithTrimmed(trimmed lint.Set) *State {
 	trimmed = state.withoutTrimmed(trimmed)
 	if trimmed.IsZero() {
