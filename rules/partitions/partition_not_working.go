@@ -60,8 +60,9 @@ func reportPartitionsUnavailable(pass *diagnosis.Pass, fault *health.Condition) 
 	}
 }
 
-// reportLostRole reports a partition that is known only by its log, in a cluster that has no worker
-// or no ingress left.
+// reportLostRole reports a partition as unavailable because no node with the worker role, or none
+// with the http-ingress role, is left. It is used if the capture lacks the partition table, so that
+// the partition is known only through its log.
 func reportLostRole(pass *diagnosis.Pass, id cluster.PartitionID) {
 	pass.ReportAs(lint.Predicate{One: "is unavailable", Many: "are unavailable"}, lint.Finding{
 		Subject:  lint.Subject{Partition: &id},

@@ -177,8 +177,8 @@ func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
 	}
 }
 
-// describeUnready returns the state of a replica of partition id, and whether it is a problem. A
-// waiting replica is none if its start is known not to be overdue.
+// describeUnready describes the state of a replica of the partition id, and reports whether that
+// state is a problem. A waiting replica is a problem unless its start is known not to be overdue.
 func describeUnready(
 	pass *diagnosis.Pass, id cluster.PartitionID, processor *evidence.ProcessorStatus,
 ) (state string, isUnready bool) {
@@ -217,8 +217,9 @@ func explainStranded(pass *diagnosis.Pass, replica *sim.StrandedReplica, finding
 	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, absent)
 }
 
-// reportUnready completes and reports finding for a replica of a partition on node, and refers to
-// the server log of that node. If node is 0, no server log is concerned.
+// reportUnready reports that a replica of the partition id is not ready. It completes the given
+// finding, and uses the predicate in its title. If node is not 0, the finding also advises reading
+// that node's server log, and cites a matching error from that log if one was captured.
 func reportUnready(
 	pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID, says lint.Predicate, finding lint.Finding,
 ) {
@@ -235,8 +236,8 @@ func reportUnready(
 	pass.ReportAs(says, finding)
 }
 
-// logHint says what to look for in the server log of node, whose replica of partition id is not
-// ready.
+// logHint returns the instruction that tells the operator what to look for in the server log of a
+// node whose replica of the partition id is not ready.
 func logHint(pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID) message.Message {
 	for _, processor := range pass.Capture.Live.ProcessorsOf(id) {
 		if processor.Node.ID == node && pass.Health.Evidence().DelayOf(&processor) == sim.MayBeDownloading {
