@@ -141,8 +141,8 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 	}
 }
 
-// duplicateDocumentFinding returns the finding for the document kept, whose other copies differ.
-// names has the cluster name in each of them.
+// duplicateDocumentFinding returns the finding for a document that was captured several times with
+// different content. kept is the copy that is used, and names maps each copy to its cluster name.
 func duplicateDocumentFinding(
 	kept *documents.Document, others []*documents.Document, names map[*documents.Document]text.Untrusted,
 ) lint.Finding {
@@ -171,7 +171,8 @@ func duplicateDocumentFinding(
 	return finding
 }
 
-// reportStatusConflicts reports every command whose outputs show the nodes at different moments.
+// reportStatusConflicts reports each restatectl command whose output is in the capture more than
+// once, if those outputs disagree about which nodes are running.
 func reportStatusConflicts(pass *diagnosis.Pass) {
 	for _, conflict := range pass.Capture.StatusConflicts {
 		kept := conflict.Kept
