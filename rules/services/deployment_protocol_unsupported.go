@@ -23,8 +23,8 @@ import (
 const minServiceProtocol = 5
 
 // maxServiceProtocolByMinor holds the highest service protocol version of Restate 1.0, 1.1 and so
-// on. Source: service_protocol.rs of each release up to 1.7. Restate 1.8.1 names its versions in the
-// error META0012, when a deployment offers only a higher one.
+// on. The source is service_protocol.rs of each release up to 1.7. For Restate 1.8.1, it is the
+// error META0012, which lists the supported versions when a deployment offers only a higher one.
 var maxServiceProtocolByMinor = []uint64{1, 2, 4, 5, 5, 6, 6, 7, 7}
 
 // DeploymentProtocolUnsupported reports that a deployment's SDK uses a service protocol that the
@@ -103,9 +103,12 @@ func explainOldSDK(
 	}
 }
 
-// replaceDeployments returns the actions that replace the deployments old, which must not be empty.
-// It asks for a registration only for those that have not been superseded yet, whose ids fill in the
-// sentence register. servicesOf is the result of schema.Registry.ServicesByDeployment.
+// replaceDeployments returns the actions that replace the given old deployments, of which there
+// must be at least one. The last action removes them.
+//
+// If some of them have not been superseded yet, an earlier action asks the operator to register new
+// deployments. Its text is the template register, filled in with the ids of those deployments.
+// servicesOf is the result of schema.Registry.ServicesByDeployment.
 func replaceDeployments(
 	servicesOf map[text.Untrusted][]*schema.ServiceRevision, register message.Template, old ...schema.Deployment,
 ) (list actions.List) {
