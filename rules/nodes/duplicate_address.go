@@ -53,8 +53,9 @@ func checkDuplicateAddress(pass *diagnosis.Pass) {
 	}
 }
 
-// addTakenAddress adds the possible causes and their actions to finding, if only one of the nodes
-// at the same address is up.
+// addTakenAddress extends a finding about the given nodes, which share one address. If exactly one
+// of them is up, it adds the possible causes to the explanation, and replaces the actions with
+// remedies.TakenAddressActions.
 func addTakenAddress(pass *diagnosis.Pass, same []*snapshots.Node, finding *lint.Finding) {
 	down := lists.Filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 	if len(down) != len(same)-1 {

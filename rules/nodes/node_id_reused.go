@@ -52,16 +52,17 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 // or that decrease within a log.
 type generationChecker struct {
 	pass *diagnosis.Pass
-	// trimAll trims all logs. Any old segment may mean the earlier server, whose copies the present
-	// one may lack.
+	// trimAll is the action that trims all logs. In any old segment, the id may refer to the earlier
+	// server, whose copies the present server may lack.
 	trimAll actions.Action
-	// highest has the highest generation so far of each node that is ahead of its registration.
+	// highest maps a node to the highest generation seen so far, if that is newer than the registered
+	// generation.
 	highest map[cluster.NodeID]uint32
-	// ahead has the finding for each of these generations. It is not reported yet.
+	// ahead holds the finding for each generation in highest. These findings are not reported yet.
 	ahead map[cluster.NodeID]lint.Finding
-	// regressed has the nodes that were reported for a decreasing generation.
+	// regressed is the set of nodes that were reported for a decreasing generation.
 	regressed map[cluster.NodeID]bool
-	// lastSequenced has the last segment so far that each node sequenced.
+	// lastSequenced maps a node to the last segment seen so far of which it was the sequencer.
 	lastSequenced cluster.IDMap[cluster.NodeID, segmentRef]
 }
 

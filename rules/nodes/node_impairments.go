@@ -68,7 +68,7 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 
 // requireNodeProbes marks the rule as undecided if a probe of the nodes was lost or not understood.
 func requireNodeProbes(pass *diagnosis.Pass) {
-	pass.RequireEvidence(health.ClaimFaultTolerant) // which needs every probe of the nodes
+	pass.RequireEvidence(health.ClaimFaultTolerant) // this claim needs every probe of the nodes
 	pass.RequireUnderstood(documents.StatusOutput, documents.IngressReads)
 }
 

@@ -68,7 +68,8 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 	}
 }
 
-// formerLogServers returns those of nodes that Restate still uses as log servers, if none has the role.
+// formerLogServers returns the ids of the given nodes that Restate still uses as log servers. It is
+// meant for a cluster in which no node has the log-server role any more.
 func formerLogServers(pass *diagnosis.Pass, nodes []*snapshots.Node) []cluster.NodeID {
 	return snapshots.NodeIDs(lists.Filter(nodes, func(node *snapshots.Node) bool {
 		return node.StorageState.IsActive() || hasFault(pass, node, health.FaultNoLogServerRole)

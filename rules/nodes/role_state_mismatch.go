@@ -97,9 +97,10 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 	}
 }
 
-// unlessRoleIsDropped returns a list with id, or nil if that node has reloaded a configuration file
-// without the log-server role. Measured with Restate 1.7.12: the table config shows the edited
-// roles, which take effect at the next start.
+// unlessRoleIsDropped returns the value of Finding.Unstartable for a node that cannot restart as
+// long as it has the log-server role. The result lists the given node, or is nil if that node has
+// already reloaded a configuration file without the role. Measured with Restate 1.7.12: the SQL
+// table "config" shows the edited roles, which take effect at the next start.
 func unlessRoleIsDropped(pass *diagnosis.Pass, id cluster.NodeID) []cluster.NodeID {
 	for _, setting := range pass.Capture.Live.SettingsOf("roles") {
 		roles := setting.StringList()

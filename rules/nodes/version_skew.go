@@ -88,9 +88,9 @@ func deletesFeatures(pass *diagnosis.Pass, release cluster.Release) bool {
 	return len(pass.Snapshot.Nodes.Features) > 0 && release.Major == 1 && release.Minor < 7
 }
 
-// skewActions returns the actions that bring the oldest of the running nodes one release closer to
-// the newest, or that leave the direction to the operator if the mix is a normal part of an upgrade
-// or a rollback. running must be sorted by release.
+// skewActions returns the remediation for nodes that run different releases. If the mix is a normal
+// stage of an upgrade or a rollback, the operator is asked to finish either one. Otherwise the
+// actions upgrade the oldest nodes by one release. The list running must be sorted by release.
 func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
 	oldest := running[0].Release
 	newest := running[len(running)-1].Release
