@@ -52,8 +52,9 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	}
 }
 
-// reportFewAddresses reports a node whose setting has at most one metadata server, in listed, which may
-// have left the store already. unlisted are the other members of the store.
+// reportFewAddresses reports a node whose setting metadata-client.addresses leads to at most one
+// metadata server. The argument listed holds that server, if any, which may no longer be a member
+// of the metadata store. The argument unlisted holds the members that the setting omits.
 func reportFewAddresses(
 	pass *diagnosis.Pass, node *snapshots.Node, listed, unlisted []cluster.NodeID, setting *evidence.Setting,
 ) {

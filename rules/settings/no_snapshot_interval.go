@@ -63,8 +63,10 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 const noIntervalYet = "Do not set an interval until a capture shows the same snapshot destination " +
 	"and endpoint on all workers."
 
-// adviseConfiguredInterval returns the advice for config, which is one of all. Files show neither
-// whether the cluster runs, nor with which destination its workers have started.
+// adviseConfiguredInterval returns the advice to set a snapshot interval in a server configuration.
+// The first argument lists all server configurations in the input, including this one. The advice
+// is cautious, because configuration files show neither whether the cluster is running, nor with
+// which snapshot destination its workers were started.
 func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.Server) actions.List {
 	differsIn := func(other *serverconfig.Server, setting string) bool {
 		return !other.Hides(setting) &&
@@ -86,8 +88,9 @@ func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.S
 		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
 }
 
-// adviseInterval returns the advice for a running cluster. The interval starts automatic trims,
-// which wait neither for a worker that has another repository, nor for the preconditions of a trim.
+// adviseInterval returns the advice to set a snapshot interval in a running cluster. An interval
+// starts automatic trims, which happen even if a worker uses another snapshot repository, or if a
+// trim is not safe yet. In those two cases, the advice is not to set an interval yet.
 func adviseInterval(pass *diagnosis.Pass) actions.List {
 	switch {
 	case !pass.Health.Evidence().Durability.ShowsOneDestination():

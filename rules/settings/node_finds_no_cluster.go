@@ -127,10 +127,12 @@ func isOwnAddress(config *serverconfig.Server, address string, shared bool, owne
 	return target.IsLoopback() && !isOtherLoopbackServer(config, target) || isOwnContainer
 }
 
-// isOtherLoopbackServer reports whether config describes a server that has one loopback address to
-// itself, and target is another. Several servers of one host can then use the same port. A
-// container shares no loopback address with its peers, and neither do the servers of a shared
-// configuration.
+// isOtherLoopbackServer reports whether the server of config uses a specific loopback address, such
+// as 127.0.0.2, and target is a different address. Several servers on one host can then use the
+// same port, so target may be another server.
+//
+// It returns false for a container, and for a configuration that several servers share, because
+// those servers cannot reach their peers at a loopback address.
 func isOtherLoopbackServer(config *serverconfig.Server, target cluster.Endpoint) bool {
 	if config.Container != nil || isSharedConfig(config) {
 		return false

@@ -133,8 +133,9 @@ func matchesConfiguredValue(running *evidence.Setting, value any) (same, known b
 	return false, false
 }
 
-// canonicalQuantities returns value as a node reports a size, and as it reports a duration, as far
-// as value is either. "5m" can mean five megabytes or five minutes.
+// canonicalQuantities returns the spellings in which a running node would report the given value:
+// one if the value is a valid size, and one if it is a valid duration. It can be both: "5m" can
+// mean five megabytes or five minutes.
 func canonicalQuantities(value string) (forms []string) {
 	if bytes, ok := serverconfig.ParseSize(value); ok {
 		forms = append(forms, serverconfig.FormatSize(bytes))
