@@ -125,7 +125,7 @@ func reportReplicationOfOne(pass *diagnosis.Pass, single noderefs.Segments, serv
 }
 
 // reportSingleCopy completes and reports finding, unless no segment is or will be affected.
-// byDefault is true if new segments get a single copy too. part is the part of the subject.
+// byDefault is true if new segments get a single copy too. part is the value for lint.Subject.Part.
 func reportSingleCopy(
 	pass *diagnosis.Pass, part string, segments noderefs.Segments, byDefault bool, finding lint.Finding,
 ) {

@@ -55,8 +55,9 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 	pass.Report(finding)
 }
 
-// missingMembers returns, in ascending order, the members without which sealed segments lack a write
-// quorum.
+// missingMembers returns, in ascending order, the unavailable members of the sealed segments that
+// lack a write quorum. A member is unavailable if it does not accept writes, or is unresponsive,
+// impaired or still starting.
 func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
 	isSealed := func(segment health.LogPlacement) bool { return !segment.IsOpen }
 	members := health.MembersOf(lists.Filter(pass.Health.SegmentsWithoutWriteQuorum(), isSealed))
@@ -67,7 +68,8 @@ func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
 	return cluster.IDs(missing)
 }
 
-// trimObstacle returns the end of the title, which names the missing members, or "" if none is known.
+// trimObstacle returns the end of the finding's title, which lists the missing members that block
+// the trim, as in " while N3 is down". It returns "" if no such member is known.
 func trimObstacle(pass *diagnosis.Pass, missing []cluster.NodeID) string {
 	down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
 		return slices.Contains(missing, n.ID) && pass.Health.IsUnresponsive(n.ID)

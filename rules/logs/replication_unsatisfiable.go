@@ -51,7 +51,7 @@ var ReplicationUnsatisfiable = &lint.Rule{
 
 func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
 	inspect.RequireDefaults(pass, documents.BifrostConfig, documents.PartitionTable)
-	unread, _ := pass.Snapshot.Nodes.UnreadableIDs() // any of them may be a candidate, in any zone
+	unread, _ := pass.Snapshot.Nodes.UnreadableIDs() // an unreadable node may be a candidate, in any zone
 	if mayBeWrongCluster(pass) || !pass.Require(len(unread) == 0, documents.NodesConfig) {
 		return
 	}
@@ -63,8 +63,9 @@ func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
 	}
 }
 
-// mayBeWrongCluster reports whether the verdict already states the lack of nodes, and suspects that
-// the only node provisioned its own cluster. A lower replication would put that cluster into service.
+// mayBeWrongCluster reports whether the verdict suspects that the only node has provisioned a
+// cluster of its own. The rule then reports nothing. The verdict already states that nodes are
+// missing, and advice to lower the replication would put that wrong cluster into service.
 func mayBeWrongCluster(pass *diagnosis.Pass) bool {
 	suspicion := pass.Health.Find(health.SelfProvisioned)
 	return suspicion.IsInHeadline()
@@ -138,8 +139,9 @@ func logServerShortageActions(
 	return actions.List{{Kind: actions.AddLogServer}}
 }
 
-// missingZoneActions returns the remediation for the log servers ids among candidates, which have
-// no zone. They are drained if the others satisfy the default replication.
+// missingZoneActions returns the remediation for the log servers with the given ids, which are
+// among the nodeset candidates but have no zone. It advises draining them if the other candidates
+// satisfy the default replication, and otherwise setting their location.
 func missingZoneActions(pass *diagnosis.Pass, candidates []*snapshots.Node, ids []cluster.NodeID) actions.List {
 	unlocated := lists.Filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(ids, n.ID) })
 	located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool {
@@ -183,8 +185,9 @@ func checkNodesetRejection(pass *diagnosis.Pass) {
 	pass.Report(finding)
 }
 
-// formatShortage returns a phrase such as "needs 5 nodes, but only 3 are eligible", which ends with
-// singular or plural. missing must not be empty.
+// formatShortage returns a phrase such as "needs 5 nodes, but only 3 are eligible". The arguments
+// singular and plural are the two forms of its last words, such as "are eligible". missing must not
+// be empty.
 func formatShortage(missing []cluster.Shortfall, singular, plural string) string {
 	have, want := phrases.Shortfalls(missing)
 	if len(missing) == 1 {
