@@ -35,9 +35,9 @@ func ForbidRestarts(action actions.Action, node *snapshots.Node) actions.Action 
 	return action
 }
 
-// KeepIdentity is the warning of a fix that can change a name or a directory of a server. Measured
-// with Restate 1.8.1: a corrected cluster-name cut off a running server within 10 seconds, and a log
-// server that restarted with a corrected base-dir was in the state data-loss.
+// KeepIdentity is the warning that accompanies a fix that can change a name or a directory of a
+// server. Measured with Restate 1.8.1: correcting cluster-name disconnected a running server within
+// 10 seconds, and a log server that restarted with a corrected base-dir was in the state data-loss.
 const KeepIdentity = "If a server has already run, keep the names and directories that it has been using, " +
 	"even if they are defaults. A server reloads its file, and with other values it no longer finds " +
 	"its cluster or its data."
@@ -95,9 +95,10 @@ func MetadataGetCommand[Key ~string](key Key) message.Message {
 	return message.New("restatectl metadata get -k {}", key).RedirectTo(string(key) + ".new")
 }
 
-// ExportMetadata returns the actions that export the documents for which pasted output stands
-// in. The nodes configuration comes last, so that it includes every node that the log metadata
-// references. The end of such a report has snapshots.AddressHint.
+// ExportMetadata returns the actions that export the documents that the capture contains only as
+// pasted restatectl output. The nodes configuration is exported last, so that it includes every
+// node that the log metadata references. The actions omit snapshots.AddressHint, because the report
+// for such a capture prints that hint at its end.
 func ExportMetadata(snapshot *snapshots.Snapshot) actions.List {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
 	if snapshot.Logs != nil {
@@ -118,8 +119,9 @@ func ExportMetadata(snapshot *snapshots.Snapshot) actions.List {
 	}}
 }
 
-// AddNodes is like New for an instruction that has the operator add nodes to an existing cluster, at
-// any time. Its step says how they join the cluster.
+// AddNodes returns one action whose instruction asks the operator to add nodes to an existing
+// cluster, whether now or later. The arguments are formatted as in New. The plan's step for this
+// action also explains how the new nodes join the cluster.
 func AddNodes(instruction message.Template, values ...any) actions.List {
 	list := New(actions.EditConfiguration, instruction, values...)
 	list[0].AddsNodes = true

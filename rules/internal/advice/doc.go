@@ -1,3 +1,3 @@
-// Package advice builds actions that have their own wording, for advice that is not in the catalog
-// of the planner.
+// Package advice builds remediation actions for which a rule supplies the text. It is for advice
+// that the planner's catalog of predefined actions does not cover.
 package advice
