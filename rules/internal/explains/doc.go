@@ -1,2 +1,3 @@
-// Package explains has the causal links between findings that several rules declare.
+// Package explains defines the values of lint.Rule.Explains that several rules share. Each value
+// states that a rule's findings can be the cause of the findings of certain other rules.
 package explains

@@ -16,7 +16,7 @@ var (
 	BlocksReconfiguration = lint.Explain(lint.FixedByRepair, lint.RuleLogNotWritable, lint.RulePartitionNotWorking)
 
 	// MemberIsMissing is declared by the rules about a nodeset member that is absent or has lost its
-	// data. Its effects name that member in Finding.MissingNodes.
+	// data. It explains the findings that list the same node in Finding.MissingNodes.
 	MemberIsMissing = lint.Explain(lint.SameNode,
 		lint.RuleLogTrimBlocked, lint.RuleLogRecordsLost, lint.RulePartitionNotWorking)
 
