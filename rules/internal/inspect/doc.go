@@ -1,2 +1,3 @@
-// Package inspect has the queries of a diagnosed capture that rules of several subjects share.
+// Package inspect contains helpers that the rules of several packages use to query a capture and
+// its diagnosis.
 package inspect

@@ -24,9 +24,12 @@ func ForEachNode(report func(*diagnosis.Pass, *snapshots.Node)) func(*diagnosis.
 	}
 }
 
-// NodeEntry returns the stored entry of the node id, or else the one that the nodes have cached. It
-// never returns nil. A referenced node can lack an entry, because the table nodes omits removed nodes
-// and an outage can hide the nodes configuration. The result then has only the id, at CapturePos.
+// NodeEntry returns the entry of the given node in the stored nodes configuration, or else in the
+// copy that the nodes have cached.
+//
+// A referenced node can be missing from both, because the SQL table "nodes" omits removed nodes,
+// and the nodes configuration may be unavailable during an outage. NodeEntry then returns a
+// placeholder that contains only the id and the position CapturePos. It never returns nil.
 func NodeEntry(pass *diagnosis.Pass, id cluster.NodeID) *snapshots.Node {
 	if node := cmp.Or(pass.Snapshot.Nodes.Get(id), pass.Snapshot.EffectiveMetadata().Nodes.Get(id)); node != nil {
 		return node
@@ -47,7 +50,8 @@ func CapturePos(capture *evidence.Capture) text.Position {
 	return text.Position{}
 }
 
-// RequireAssessment marks the nodes configuration as missing if the cluster was not assessed.
+// RequireAssessment marks the rule as undecided, for lack of the nodes configuration, if the health
+// of the cluster could not be assessed.
 func RequireAssessment(pass *diagnosis.Pass) {
 	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 }

@@ -62,9 +62,10 @@ var effectsOfMissingRoles = map[cluster.Role]string{
 	cluster.RoleLogServer:   "No log can get a new segment.",
 }
 
-// RequireDefaults marks the rule as undecided if a SQL table stands in for one of the documents,
-// which are the log metadata or the partition table, or if one is not understood. No table has the
-// default provider, or the configured replication.
+// RequireDefaults marks the rule as undecided unless the given documents show the cluster's
+// defaults. kinds may include the log metadata and the partition table. The rule is undecided if
+// one of them is not understood, or was captured only as a SQL table, because no SQL table contains
+// the default provider or the configured replication.
 func RequireDefaults(pass *diagnosis.Pass, kinds ...documents.Kind) {
 	pass.RequireUnderstood(kinds...)
 	if slices.ContainsFunc(kinds, pass.Snapshot.IsFromCache) {
