@@ -1,2 +1,2 @@
-// Package phrases words the lists and counts in findings.
+// Package phrases formats lists and counts for the text of findings.
 package phrases
