@@ -30,18 +30,20 @@ type ConfigNoticeKind string
 
 // The reasons for a ConfigNotice.
 const (
-	// UnusedEntry matched no finding, although its rules were decided
+	// UnusedEntry means that a suppression matched no finding, although its rules had enough input to
+	// reach a result.
 	UnusedEntry ConfigNoticeKind = "unused"
-	// ExpiredEntry has expired and no longer suppresses findings
+	// ExpiredEntry means that a suppression has expired and no longer applies.
 	ExpiredEntry ConfigNoticeKind = "expired"
-	// RetiredEntry names a rule that no longer exists
+	// RetiredEntry means that an entry refers to a rule that no longer exists.
 	RetiredEntry ConfigNoticeKind = "retired"
-	// BundledWithCapture means that the file came with a capture, and could hide its problems
+	// BundledWithCapture means that the configuration file came with a capture, and could hide the
+	// problems of that capture.
 	BundledWithCapture ConfigNoticeKind = "bundled-with-capture"
 )
 
-// NewConfigNotice returns a notice about the configuration file at the path file. The notice keeps
-// only the base name.
+// NewConfigNotice returns a notice of the given kind about a configuration file. file is a path, of
+// which the notice keeps only the base name.
 func NewConfigNotice(kind ConfigNoticeKind, file string) ConfigNotice {
 	return ConfigNotice{Kind: kind, Source: lint.ByConfiguration, File: path.Base(strings.ReplaceAll(file, `\`, "/"))}
 }
@@ -54,8 +56,8 @@ func (n ConfigNotice) String() string {
 	return n.File + ": " + n.Message
 }
 
-// SortConfigNotices sorts notices in place, independently of the files' directories, and returns
-// them.
+// SortConfigNotices sorts notices in place, by source, file name and line, and returns them. The
+// order does not depend on the directories of the files.
 func SortConfigNotices(notices []ConfigNotice) []ConfigNotice {
 	slices.SortStableFunc(notices, func(a, b ConfigNotice) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line),

@@ -8,18 +8,23 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// Criteria say what a capture must meet in order to pass. With the zero value, errors fail.
+// Criteria are the conditions that a capture must meet in order to pass. With the zero value, a
+// finding of the severity lint.Error fails the capture, and warnings and notes do not.
 type Criteria struct {
-	// FailOn is the lowest severity that fails; 0 means lint.Error. Above lint.Error, no finding fails.
+	// FailOn is the lowest severity at which a finding fails the capture. 0 means lint.Error. With a
+	// value above lint.Error, no finding fails the capture.
 	FailOn lint.Severity
-	// RequireComplete leaves a capture unchecked if a rule lacked its input.
+	// RequireComplete keeps a capture from passing if any rule is undecided for lack of input. Its
+	// outcome is then "not checked", unless a finding fails it.
 	RequireComplete bool
 }
 
 // Fails reports whether a problem of the given severity fails a capture.
 func (c Criteria) Fails(severity lint.Severity) bool { return severity >= cmp.Or(c.FailOn, lint.Error) }
 
-// FindingsOutcome returns the part of the outcome that follows from the input and the findings.
+// FindingsOutcome decides whether the findings of r meet the given criteria, and combines that
+// decision with InputOutcome. It ignores suppressed findings. It also ignores the health of the
+// cluster, which package diagnosis adds to reach the final outcome.
 func (r *Result) FindingsOutcome(criteria Criteria) outcome.Outcome {
 	parts := []outcome.Outcome{r.InputOutcome()}
 	var worst lint.Severity
@@ -38,14 +43,15 @@ func (r *Result) FindingsOutcome(criteria Criteria) outcome.Outcome {
 	return outcome.Combine(parts...)
 }
 
-// InputOutcome returns the part of the outcome that holds for every command, whatever it makes of
-// the findings: whether the nodesets were checked, and the rules ran.
+// InputOutcome returns the outcome "not checked" if the rules did not all run (see RuleFailure) or
+// the capture could not be checked (see Coverage.Unchecked). Otherwise it returns "passed". It
+// ignores the findings, so it applies to every command, however that command judges findings.
 func (r *Result) InputOutcome() outcome.Outcome {
 	return cmp.Or(r.RuleFailure(), r.Coverage.Unchecked).Outcome()
 }
 
-// RuleFailure returns why the selected rules did not all run to their end: they are invalid, or one
-// of them crashed. It returns nil if they all did.
+// RuleFailure returns the reason why the selected rules did not all run to completion:
+// lint.Validate rejected them, or one of them crashed. It returns nil if neither happened.
 func (r *Result) RuleFailure() *Unchecked {
 	if r.rulesErr != nil {
 		return &Unchecked{outcome.InvalidRules, "no rule ran: " + r.rulesErr.Error()}
@@ -58,7 +64,7 @@ func (r *Result) RuleFailure() *Unchecked {
 	return nil
 }
 
-// Outcome returns the outcome of the capture, which was not checked.
+// Outcome returns the outcome "not checked", with the cause and the reason of the failure.
 func (f CaptureFailure) Outcome() outcome.Outcome {
 	if f.Crashed {
 		return outcome.Unchecked(outcome.Crashed, f.Reason)

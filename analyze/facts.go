@@ -10,15 +10,16 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// An Entity identifies a part of a cluster, such as a node or a log, that facts are recorded for.
+// An Entity identifies a part of a cluster, such as a node or a log. It is the key under which a
+// FactTable stores the properties of that part (see Facts).
 type Entity struct {
 	Kind EntityKind
 	Name string // such as "N4" or "3"; empty for the cluster and its health
 	ID   uint32 // the numeric id of a node, log or partition
 }
 
-// An EntityKind is the kind of an Entity. Golden files store its values, and a file may have others
-// than those below.
+// An EntityKind is the kind of an Entity. Golden files store these values, and a golden file may
+// contain kinds that are not declared below.
 type EntityKind string
 
 // The kinds of entities.
@@ -40,8 +41,8 @@ func (k EntityKind) Plural() string { return string(k) + "s" }
 // WholeCluster is the entity for facts about the cluster as a whole.
 var WholeCluster = Entity{Kind: ClusterEntity}
 
-// NamedEntity returns the entity of the given kind whose name is the printed form of name, trimmed
-// and converted to valid UTF-8.
+// NamedEntity returns the entity with the given kind and name. The name is formatted as by
+// fmt.Sprint, trimmed of white space, and converted to valid UTF-8.
 func NamedEntity(kind EntityKind, name any) Entity {
 	return Entity{Kind: kind, Name: strings.ToValidUTF8(strings.TrimSpace(fmt.Sprint(name)), "\uFFFD")}
 }
@@ -57,8 +58,9 @@ func (e Entity) String() string { return strings.TrimSpace(string(e.Kind) + " " 
 // MarshalText encodes the entity in the form of String, for use as a JSON key.
 func (e Entity) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
-// Facts maps property names to their values for one entity. Comparing the facts of two captures
-// yields the changes between them.
+// Facts maps the names of an entity's properties to their values. Each entry, such as the storage
+// state of a node, is called a fact. Comparing the facts of two captures yields the changes between
+// them.
 type Facts map[string]FactValue
 
 // A FactTable holds the facts of each entity of a cluster.
@@ -72,7 +74,8 @@ func (t FactTable) Of(e Entity) Facts {
 	return t[e]
 }
 
-// CompletenessFact returns the name of the cluster's fact that MarkComplete sets, such as "nodes".
+// CompletenessFact returns the name of the fact, such as "nodes", that MarkComplete adds to the
+// entity WholeCluster for the given kind.
 func CompletenessFact(kind EntityKind) string { return kind.Plural() }
 
 // MarkComplete records that the table lists every entity of the given kind.
@@ -90,7 +93,7 @@ type FactValue struct {
 	// Text is the form that is displayed and stored in golden files. It is NoneText if the property
 	// is known to be empty.
 	Text string
-	// Nodes holds the members if the value is a set of nodes, and Number the count if the value is
+	// Nodes holds the node ids if the value is a set of nodes. Number holds the count if the value is
 	// an increasing counter.
 	Nodes  []cluster.NodeID
 	Number uint64
@@ -99,12 +102,13 @@ type FactValue struct {
 	ChangedOn []cluster.NodeID
 	// SecretHash distinguishes values whose Text is partly or fully redacted.
 	SecretHash uint64
-	// Withheld is true if Text only stands for a value that is secret as a whole.
+	// Withheld is true if the whole value is secret, so that Text is only a placeholder.
 	Withheld bool
 	// Transient is true if the value is about to change by itself, as it does after a restart. Golden
 	// files omit such a value.
 	Transient bool
-	// Suppressed is true for a bad state of health if all findings that cause it are suppressed.
+	// Suppressed is true if the value describes an unhealthy state, and all findings that cause that
+	// state are suppressed.
 	Suppressed bool
 }
 
@@ -140,19 +144,19 @@ func NodeSetValue(ids []cluster.NodeID) FactValue {
 	return FactValue{Text: cmp.Or(strings.Join(names, " "), NoneText), Nodes: ids}
 }
 
-// Add sets the fact name to the printed form of value.
+// Add sets the fact with the given name to value, formatted as by fmt.Sprint.
 func (f Facts) Add(name string, value any) {
 	f[name] = FactValue{Text: strings.ToValidUTF8(fmt.Sprint(value), "\uFFFD")}
 }
 
-// AddIfNotEmpty sets the fact name, unless value is empty and thus unknown.
+// AddIfNotEmpty sets the fact with the given name, unless value is "", which means unknown.
 func (f Facts) AddIfNotEmpty(name, value string) {
 	if value != "" {
 		f.Add(name, value)
 	}
 }
 
-// AddCounter sets the fact name to the value n of an increasing counter.
+// AddCounter sets the fact with the given name to n, the current value of an increasing counter.
 func (f Facts) AddCounter(name string, n uint64) { f[name] = FactValue{Text: fmt.Sprint(n), Number: n} }
 
 // UnmarshalText parses an entity such as "node N4" from a golden file.

@@ -14,9 +14,10 @@ import (
 
 const toolName = "restate-lint"
 
-// Version is the version of restate-lint, which reports and golden files record. Raise it whenever
-// the findings or the health of an unchanged capture can change: only then can a golden check tell
-// its user that the linter may be the cause of a difference.
+// Version is the version of restate-lint, which reports and golden files record. Raise it with
+// every change to restate-lint that can alter the findings or the health reported for the same
+// capture. Only then can "golden check" tell its user that a difference may come from the linter,
+// and not from the cluster.
 const Version = "0.14.0"
 
 // A Header identifies the tool and the capture at the top of a command's JSON output.
@@ -30,13 +31,15 @@ type Header struct {
 	// NodeNames has the same meaning as Result.NodeNames.
 	NodeNames []NodeName `json:"node_names,omitempty"`
 
-	// NewerRelease is the result of snapshots.Snapshot.NewerRelease.
+	// NewerRelease is the newest Restate release in the cluster if it is newer than every release that
+	// restate-lint knows, and otherwise zero. See snapshots.Snapshot.NewerRelease.
 	NewerRelease cluster.Release `json:"newer_release,omitzero"`
 	// Inventory counts the nodes, logs and partitions of the capture. Only text output shows it.
 	Inventory Inventory `json:"-"`
 }
 
-// NewHeader returns the header for output about the capture s. version is that of restate-lint.
+// NewHeader returns the header for output about the capture s. version is the version of
+// restate-lint.
 func NewHeader(version string, s *snapshots.Snapshot) Header {
 	return Header{
 		SchemaVersion: SchemaVersion,
@@ -50,7 +53,8 @@ func NewHeader(version string, s *snapshots.Snapshot) Header {
 	}
 }
 
-// captureTime returns the value of Result.CapturedAt.
+// captureTime returns the start time of the capture in UTC, truncated to seconds, or zero if it is
+// unknown.
 func captureTime(s *snapshots.Snapshot) time.Time {
 	return s.Origin.CapturedAt.UTC().Truncate(time.Second)
 }
@@ -68,7 +72,8 @@ type UndecidedPart struct {
 // UndecidedParts lists the sections of a command's output that could not be computed.
 type UndecidedParts []UndecidedPart
 
-// Add appends the section named part, with the reason shown to the user and the missing documents.
+// Add records that a section could not be computed. The arguments become the fields Part, Reason
+// and Missing of a new UndecidedPart.
 func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind) {
 	*parts = append(*parts, UndecidedPart{Part: part, Missing: OrEmpty(missing), Reason: reason})
 }
@@ -94,7 +99,8 @@ func ListGaps(s *snapshots.Snapshot) []ListedGap {
 	return gaps
 }
 
-// ListDocuments returns the documents of s as reports list them, without hashes.
+// ListDocuments returns an entry for each document of s, for the list of documents in a report. It
+// leaves the hashes empty: see Result.HashSources.
 func ListDocuments(s *snapshots.Snapshot) []ListedDocument {
 	return lists.Map(s.Documents, func(d *documents.Document) ListedDocument {
 		return ListedDocument{
@@ -106,7 +112,8 @@ func ListDocuments(s *snapshots.Snapshot) []ListedDocument {
 	})
 }
 
-// ListNodeNames returns the value of Result.NodeNames.
+// ListNodeNames returns the id and the name of each node whose name differs from its id, so that a
+// report can explain which node is which. It returns nil if s contains no nodes configuration.
 func ListNodeNames(s *snapshots.Snapshot) (names []NodeName) {
 	nodes := s.EffectiveMetadata().Nodes
 	if nodes == nil {

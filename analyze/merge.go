@@ -11,20 +11,25 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// An origin records how a rule reported a finding.
+// An origin holds the details about a finding that the engine needs to merge it with others and to
+// word titles, and that lint.Finding does not store.
 type origin struct {
-	plural string // lint.Predicate.Many
-	// members are the findings about single logs or partitions that were merged into the finding, or nil.
+	plural string // the end of a title for several subjects, such as "are down"; see lint.Predicate
+	// members are the findings about single logs or partitions that were merged into the finding. It
+	// is nil for a finding that mergeFindings left unchanged.
 	members []*lint.Finding
 }
 
-// mergeFindings replaces the findings about single logs and partitions with one finding for each
-// cause. Findings merge if they have the same mergeKey and the same merged causes, and
-// if either all or none of them explain other findings. So every element of a merged finding
-// belongs to the same problems.
+// mergeFindings combines findings that report the same problem for different logs or partitions.
+// For example, it replaces four findings about one log each with one finding that affects logs 0-3.
 //
-// It returns the remaining findings, in the order of their first members, and their causes. It adds
-// the merged findings to origins.
+// Findings are merged if they have the same mergeKey, if their causes are the same after merging,
+// and if either all or none of them are causes of other findings. These conditions ensure that all
+// logs or partitions of a merged finding belong to the same problems.
+//
+// It returns the new list of findings, in which a merged finding takes the place of its first
+// member, and the causes of those findings. It also adds an entry to origins for each merged
+// finding.
 func mergeFindings(
 	findings []*lint.Finding, origins map[*lint.Finding]origin, causes CauseMap,
 ) ([]*lint.Finding, CauseMap) {
@@ -51,7 +56,7 @@ func mergeFindings(
 	return merged, mergedCauses
 }
 
-// A merger gives the same group number to the findings that become one.
+// A merger decides which findings are merged, by assigning the same group number to them.
 type merger struct {
 	origins     map[*lint.Finding]origin
 	causes      CauseMap
@@ -76,7 +81,8 @@ func newMerger(origins map[*lint.Finding]origin, causes CauseMap) *merger {
 	return m
 }
 
-// groupOf returns the group number of f, which depends on those of its causes.
+// groupOf returns the group number of f. It first computes the group numbers of the causes of f,
+// because only findings with the same causes are merged.
 func (m *merger) groupOf(f *lint.Finding) int {
 	if group, isKnown := m.groups[f]; isKnown {
 		return group
@@ -99,15 +105,17 @@ func (m *merger) groupOf(f *lint.Finding) int {
 	return m.groups[f]
 }
 
-// canMerge reports whether f is about one log or partition, and has a title for several of them.
+// canMerge reports whether f can be merged with other findings. That requires that f is about a
+// single log or partition, and that its rule supplied a plural form of the title (see
+// lint.Predicate).
 func canMerge(f *lint.Finding, plural string) bool {
 	unit, _ := f.Subject.Element()
 	isLogOrPartition := unit == lint.LogUnit || unit == lint.PartitionUnit
 	return isLogOrPartition && plural != "" && f.Affected.IsZero()
 }
 
-// mergeKey returns a key that is equal for the findings of one rule that say the same about
-// different logs or partitions, and recommend the same kind of remediation.
+// mergeKey returns a key that is equal for two findings if they come from the same rule, report the
+// same problem for different logs or partitions, and recommend the same kind of remediation.
 func mergeKey(f *lint.Finding, plural string) string {
 	unit, _ := f.Subject.Element()
 	words := []string{f.Rule, f.Fault.Kind, string(unit), f.Subject.WithoutElement().Key(), plural}
@@ -122,8 +130,9 @@ func mergeKey(f *lint.Finding, plural string) string {
 	return strings.Join(words, "\x00")
 }
 
-// merge returns one finding that affects the logs or partitions of members, which must have the same
-// mergeKey and be in canonical order. It has the details of the first member, and each as an example.
+// merge combines the given findings into one that affects all their logs or partitions. They must
+// have the same mergeKey, and be sorted by compareFindings. The result copies its details from the
+// first finding, and its evidence contains an example for each of the findings.
 func merge(members []*lint.Finding, plural string) *lint.Finding {
 	merged := *members[0]
 	unit, _ := merged.Subject.Element()
@@ -147,9 +156,13 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 	return &merged
 }
 
-// mergedActions returns the actions of members. The planner merges them across logs and partitions,
-// unless they have their own wording. Such actions are taken from the first member alone, followed
-// by the advice to repeat them for others, the logs or partitions of the remaining members.
+// mergedActions returns the actions for the finding that merge builds from the given findings.
+// others is the set of the logs or partitions of all those findings but the first.
+//
+// Actions with the standard wording are collected from every finding, because the planner combines
+// them later. It cannot combine actions that have their own wording, so those are taken only from
+// the first finding. If their wording differs between the findings, a last action tells the
+// operator to repeat the steps for the other logs or partitions.
 func mergedActions(members []*lint.Finding, others lint.Set) actions.List {
 	first := members[0]
 	list := slices.Clone(first.Actions)

@@ -10,13 +10,14 @@ import (
 
 // A Problem groups root-cause findings with all findings that they explain.
 type Problem struct {
-	// Title states all of Causes.
+	// Title summarizes all findings in Causes.
 	Title string
-	// Causes are findings of one rule that no other finding explains. There is at least one. Notes
-	// without effects form a separate problem, and so do settings that need different changes.
+	// Causes are the root causes: findings of one rule that no other finding explains. There is at
+	// least one. The root causes of a rule normally share one problem. However, notes without effects
+	// form a separate problem, and so do findings about settings that need different changes.
 	Causes []*lint.Finding
-	// Effects are the findings that the causes explain, directly or indirectly, by rule. An effect
-	// can belong to several problems.
+	// Effects are the findings that the causes explain, directly or indirectly, grouped by rule. An
+	// effect can belong to several problems.
 	Effects  []Group
 	Severity lint.Severity
 	// Outage is true if one of the findings is an error about an unavailable part of the cluster.
@@ -36,14 +37,15 @@ func (p *Problem) Findings() []*lint.Finding {
 }
 
 // A Group is a non-empty list of findings of one rule, the most severe first, with a title that
-// states them all.
+// summarizes all of them.
 type Group struct {
 	Title    string
 	Findings []*lint.Finding
 }
 
-// A grouper groups findings into problems, and words their titles. The zero value knows no priorities
-// and no plurals.
+// A grouper groups findings into problems, and builds the titles of those problems. The zero value
+// is usable, but treats all rules as equally urgent, and cannot build plural titles such as
+// "N3 and N5 are dead".
 type grouper struct {
 	rules   []*lint.Rule
 	origins map[string]origin // by fingerprint
@@ -58,12 +60,13 @@ func (g grouper) urgencyOf(f *lint.Finding) lint.Urgency {
 	return lint.Urgency{}
 }
 
-// GroupProblems groups findings that are not those of a Result, such as the new ones of a comparison,
-// by root cause. The problems point into findings, and the most severe come first.
+// GroupProblems groups the unsuppressed findings by root cause, and returns the problems, the most
+// severe first. The problems contain pointers into the given slice. Use it for a list other than
+// Result.Findings, such as the new findings of a comparison.
 func GroupProblems(findings []lint.Finding) []*Problem { return grouper{}.problems(findings) }
 
-// problems returns the value of Result.Problems. A finding whose causes are all suppressed becomes a
-// root cause itself.
+// problems groups the unsuppressed findings by root cause, and sorts the problems with
+// compareProblems. A finding whose causes are all suppressed becomes a root cause itself.
 func (g grouper) problems(findings []lint.Finding) []*Problem {
 	effects := newEffectIndex(findings)
 	unsuppressedAt := func(indexes []int32) []*lint.Finding {
@@ -78,8 +81,8 @@ func (g grouper) problems(findings []lint.Finding) []*Problem {
 	return problems
 }
 
-// groupRootCauses returns the indexes of the unsuppressed findings that no other explains, in one
-// list for each problem.
+// groupRootCauses returns, for each problem, the indexes of its root causes in the given findings.
+// A root cause is an unsuppressed finding that no other unsuppressed finding explains.
 func groupRootCauses(findings []lint.Finding, effects effectIndex) [][]int32 {
 	var unsuppressed []int32
 	for i := range findings {
@@ -134,7 +137,8 @@ func boolToInt(b bool) int {
 	return 0
 }
 
-// An effectIndex finds the effects of the findings in a list, which it identifies by index.
+// An effectIndex maps each finding in a list to its effects: the findings that it explains.
+// Findings are identified by their indexes in that list.
 type effectIndex struct {
 	direct  [][]int32 // for each finding, the findings that it directly explains
 	reached []bool    // scratch space of explainedBy, all false between calls
@@ -154,8 +158,8 @@ func newEffectIndex(findings []lint.Finding) effectIndex {
 	return effects
 }
 
-// explainedBy returns the findings that the given causes explain, directly or indirectly, in
-// ascending order.
+// explainedBy returns the indexes of the findings that the given causes explain, directly or
+// indirectly, in ascending order.
 func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
 	addEffectsOf := func(cause int32) {
 		for _, i := range effects.direct[cause] {

@@ -10,8 +10,12 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// suppress applies match, which is Options.Suppress, and counts the findings of each outcome. A
-// rule's outcome becomes Suppressed once all its findings are, unless the rule crashed.
+// suppress calls match (see Options.Suppress) for each finding, and marks the findings that it
+// suppresses. A partly suppressed finding keeps only the actions for its remaining part. match may
+// be nil.
+//
+// suppress also fills in the counts of findings in r.RuleResults. A rule whose findings are all
+// suppressed gets the state Suppressed, unless it crashed.
 func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression) {
 	found, suppressed := make(map[string]int), make(map[string]int)
 	for i := range r.Findings {
@@ -40,7 +44,8 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression) {
 	}
 }
 
-// activeActions returns the actions of the unsuppressed part of f.
+// activeActions returns the actions that a partly suppressed finding still needs, leaving out the
+// logs and partitions that are suppressed.
 func activeActions(s *snapshots.Snapshot, f *lint.Finding, from origin) actions.List {
 	active := f.Active()
 	if from.members != nil {

@@ -10,7 +10,8 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// maxJoinedTitles is the number of different titles up to which a group lists them all.
+// maxJoinedTitles is the largest number of different titles that are joined into the title of a
+// group of findings. A group with more titles is summarized.
 const maxJoinedTitles = 3
 
 // byRule groups findings by rule, in the order of each rule's first finding. Notes form groups of
@@ -44,7 +45,9 @@ func (g grouper) title(findings []*lint.Finding) string {
 }
 
 // titleWithOthers returns the title of the first finding, followed by the subjects of the others,
-// or by their number if they have the same subject, or one that only an id names.
+// as in "Also affected: N4 and N5". In two cases it appends a count instead, as in "(and 2 similar
+// findings)": if all findings have the same subject, or if one of the other subjects could be
+// printed only as its key, because it refers to a document and has no readable name.
 func titleWithOthers(findings []*lint.Finding) string {
 	firstSubject := formatSubjects(findings[:1])
 	others := lists.Filter(findings[1:], func(f *lint.Finding) bool {
@@ -82,13 +85,15 @@ func formatSubjects(findings []*lint.Finding) string {
 	return strings.Join(parts, "; ")
 }
 
-// isNamedByElements reports whether a title names f by its segments, logs or partitions, and not by
-// another subject.
+// isNamedByElements reports whether a title refers to f by the segments, logs or partitions that it
+// is about, as in "logs 0-2". It is false for a finding about a nodeset member, whose title refers
+// to the node.
 func isNamedByElements(f *lint.Finding) bool { return !f.Elements().IsZero() && !f.IsAboutMember() }
 
-// TitleOf returns the sentence that stands for a non-empty list of findings of one rule in the
-// verdict. If they report the same problem of several nodes or partitions, it names them all.
-// Otherwise it is the title of the first finding.
+// TitleOf returns one sentence that represents the given findings in the verdict of a report. There
+// must be at least one finding, and all must come from one rule. If they report the same problem
+// for several nodes or partitions, the sentence lists all of those. Otherwise it is the title of
+// the first finding.
 func (r *Result) TitleOf(findings []*lint.Finding) string {
 	g := r.grouper
 	first := findings[0]
@@ -107,9 +112,12 @@ func (r *Result) TitleOf(findings []*lint.Finding) string {
 	return wording.Capitalize(partitions.String()) + " " + g.pluralOf(first)
 }
 
-// FullTitleOf returns sentences that state all of a non-empty list of findings of one rule. Logs
-// and partitions with the same problem share a sentence. Up to three findings whose titles say more
-// than that, such as which node has the only replica, keep those titles and come first.
+// FullTitleOf returns a title of one or more sentences that covers all the given findings. There
+// must be at least one finding, and all must come from one rule.
+//
+// Logs and partitions with the same problem share a sentence. Findings whose titles contain more
+// detail, such as which node holds the only replica, keep their own titles and come first, provided
+// that there are at most three of them.
 func (r *Result) FullTitleOf(findings []*lint.Finding) string {
 	own, plain := lists.Split(findings, hasOwnWording)
 	if len(own) > maxJoinedTitles {
@@ -122,8 +130,11 @@ func (r *Result) FullTitleOf(findings []*lint.Finding) string {
 	return strings.Join(slices.Compact(titles), ". ")
 }
 
-// PredicateOf returns what the title of f says apart from the list or the number of the affected
-// elements. It is a key: findings of one rule and subject with equal keys report the same problem.
+// PredicateOf returns a key for the problem that f reports, which does not depend on which
+// segments, logs or partitions are affected. Two findings with the same rule, subject and key
+// report the same problem. The key is the plural form of the title without its subject, such as
+// "are down". If f is not about segments and its title is worded individually, the key is the whole
+// title.
 func (r *Result) PredicateOf(f *lint.Finding) string {
 	if f.Affected.Unit == lint.SegmentUnit || !hasOwnWording(f) {
 		return r.grouper.pluralOf(f)
@@ -131,7 +142,8 @@ func (r *Result) PredicateOf(f *lint.Finding) string {
 	return f.Title
 }
 
-// hasOwnWording reports whether the title of f is more than the affected elements and a predicate.
+// hasOwnWording reports whether the title of f is worded individually. It returns false for a title
+// of the standard form, which begins with the list of the affected elements, as in "Logs 0-2 …".
 func hasOwnWording(f *lint.Finding) bool {
 	return f.Affected.IsZero() || !strings.HasPrefix(f.Title, wording.Capitalize(f.Affected.String())+" ")
 }
