@@ -6,23 +6,26 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// Active returns the unsuppressed part of Affected, or all of it if the finding is suppressed.
+// Active returns the segments, logs or partitions in f.Affected that are not suppressed. If the
+// whole finding is suppressed, it returns all of f.Affected.
 func (f *Finding) Active() Set {
 	return f.Affected.Filter(func(r Range) bool { return r.Suppressed == nil || f.Suppressed != nil })
 }
 
-// IsAboutMember reports whether the subject of f is a node, and f affects the segments that have the
-// node in their nodesets.
+// IsAboutMember reports whether f is about a node as a member of nodesets: its subject is the node,
+// and f.Affected is a set of segments whose nodesets list that node.
 func (f *Finding) IsAboutMember() bool {
 	return f.Subject.Node != nil && f.Affected.Unit == SegmentUnit
 }
 
-// AwaitsTrim reports whether f is about a nodeset member whose segments are all trimmed, and only
-// have to leave their chains.
+// AwaitsTrim reports whether f is about a nodeset member, and all affected segments lie below the
+// trim point. Their records are no longer needed, but Restate has yet to remove the segments from
+// the log metadata.
 func (f *Finding) AwaitsTrim() bool { return f.IsAboutMember() && f.Affected.IsTrimmed() }
 
-// Elements returns the segments, logs or partitions that f is about: its active set, or its subject.
-// The result is empty for a finding about anything else.
+// Elements returns the segments, logs or partitions that f is about. If f.Subject is a single
+// segment, log or partition, the result contains only that one. Otherwise the result is f.Active(),
+// which is empty for a finding without an affected set.
 func (f *Finding) Elements() Set {
 	if unit, element := f.Subject.Element(); unit != "" {
 		element.Severity = f.Severity
@@ -31,8 +34,9 @@ func (f *Finding) Elements() Set {
 	return f.Active()
 }
 
-// SetAffected replaces f.Affected with set, which must not be empty. The finding takes the severity
-// of the most severe unsuppressed range, and is suppressed if all ranges are.
+// SetAffected replaces f.Affected with the given set, which must not be empty. It also sets
+// f.Severity to the severity of the most severe unsuppressed range, and marks f as suppressed if
+// all ranges are suppressed.
 func (f *Finding) SetAffected(set Set) {
 	worst := set.Worst()
 	f.Affected = set
@@ -40,8 +44,9 @@ func (f *Finding) SetAffected(set Set) {
 	f.Suppressed = worst.Suppressed
 }
 
-// Part returns a copy of the finding that affects only set, which must be a non-empty subset of
-// f.Affected. The title of a proper subset names it. The copy has no examples outside of set.
+// Part returns a copy of f that affects only the given set, which must be a non-empty subset of
+// f.Affected. If the set is smaller than f.Affected, the copy loses the examples outside the set,
+// and its title gets a suffix such as "(here: logs 0-2)".
 func (f *Finding) Part(set Set) *Finding {
 	part := *f
 	part.SetAffected(set)
@@ -54,8 +59,9 @@ func (f *Finding) Part(set Set) *Finding {
 	return &part
 }
 
-// Suppress suppresses each element of f.Affected for which match returns non-nil. The subject that
-// match receives is that of the finding, narrowed to the element.
+// Suppress calls match for each segment, log or partition in f.Affected that is not suppressed yet,
+// and suppresses the element if match returns non-nil. The argument of match is f.Subject with the
+// ids of the element filled in.
 func (f *Finding) Suppress(match func(Subject) *Suppression) {
 	marked := Set{Unit: f.Affected.Unit}
 	changed := false
@@ -71,8 +77,8 @@ func (f *Finding) Suppress(match func(Subject) *Suppression) {
 	}
 }
 
-// SetSeverity replaces the severity of the finding, or of each of its ranges, with the result of
-// change.
+// SetSeverity applies the function change to the severity of each range in f.Affected, and updates
+// f.Severity to match. If f.Affected is empty, it applies the function to f.Severity directly.
 func (f *Finding) SetSeverity(change func(Severity) Severity) {
 	if f.Affected.IsZero() {
 		f.Severity = change(f.Severity)
@@ -87,12 +93,14 @@ func IsAbsentMemberRule(id string) bool {
 	return id == RuleNodesetRemovedNode || id == RuleNodesetUnknownNode
 }
 
-// MarkTrimmed records that the segments of r, which the rule with the given id reports, lie below
-// the trim point, and lowers their severity. A severity of 0 counts as the highest.
+// MarkTrimmed records that the segments in r lie below the trim point, and lowers their severity.
+// rule is the id of the rule that reports the segments. An unset severity (0) is treated as the
+// highest.
 //
-// Such segments are a note, because their records are no longer needed. With an absent member they
-// are a warning, because the repair is unfinished while the chain lists them: an export does not
-// show the trim point, and a log server no longer reports it after a restart.
+// The new severity is Note, because the records of such segments are no longer needed. For the
+// rules about absent members, it is at most Warning instead. Their repair is unfinished as long as
+// the log metadata lists the segments: an export does not show the trim point, and a log server no
+// longer reports it after a restart.
 func (r *Range) MarkTrimmed(rule string) {
 	limit := Note
 	if IsAbsentMemberRule(rule) {

@@ -8,8 +8,9 @@ import "restate-lint/snapshots/cluster"
 // Rules that declare equal explanations are evaluated together. This matters for FixedByRepair,
 // where an effect may disappear only after the findings of several rules are repaired.
 //
-// Explanations must not form a cycle, unless their links exclude each other, as SameUnwritableLog
-// and SameWritableLog do.
+// Explanations must not form a cycle, in which two rules explain each other's findings. The
+// exception is a cycle whose links never apply together, such as SameUnwritableLog and
+// SameWritableLog.
 type Explanation struct {
 	// Effects are the ids of the rules whose findings are explained.
 	Effects []string
@@ -28,46 +29,50 @@ type Link int
 const (
 	// SameCluster links every cause with every effect in the capture.
 	SameCluster Link = iota
-	// SameNode links findings about the same node. A finding about a segment counts as one about
-	// each member of its nodeset, and any other as one about each of its MissingNodes.
+	// SameNode links findings about the same node. A finding whose subject is not a node counts as a
+	// finding about each member of the nodesets of its segments, and about each node in its
+	// MissingNodes.
 	SameNode
 	// SameAddress links findings about nodes that advertise the same address.
 	SameAddress
 	// SameLog links findings about the same log. A finding about a partition counts as one about
 	// its log.
 	SameLog
-	// SameUnwritableLog is SameLog for a log that has lost its write quorum or is otherwise
-	// unwritable in the simulation. Such a log takes its partition down.
+	// SameUnwritableLog links findings about the same log, but only if the simulation finds that log
+	// unwritable, for example because it has lost its write quorum. Such a log makes its partition
+	// unavailable.
 	SameUnwritableLog
-	// SameWritableLog is SameLog for every other log. If such a log is sealed, it stays so only
-	// because its partition has no leader to open a new segment.
+	// SameWritableLog links findings about the same log, but only if SameUnwritableLog does not apply
+	// to it. If such a log is sealed, it stays sealed only because its partition has no leader to open
+	// a new segment.
 	SameWritableLog
 	// SameDocument links findings about the same metadata document, or about entities in it.
 	SameDocument
-	// SamePosition links findings that name the same value in a document, either as their own
-	// position or as evidence.
+	// SamePosition links findings that point to the same value in a document, either in Finding.Pos or
+	// in their evidence.
 	SamePosition
 	// FixedByRepair links an effect with the causes whose simulated repair makes the effect's
 	// subject available again. See Rule.SimulateRepair.
 	FixedByRepair
-	// RejectedWrite links a finding about the log metadata with those about a log whose new segment
-	// the metadata store has rejected, according to a server log.
+	// RejectedWrite links a finding about the log metadata with the findings about a log for which the
+	// metadata store has rejected a new segment. The evidence for the rejection is a server log.
 	RejectedWrite
 )
 
-// Urgency is the part of a rule's declaration that orders the problems in a report, and the
-// sentences of its verdict.
+// Urgency describes how urgent the findings of a rule are. It determines the order of the problems
+// in a report, and of the sentences in its verdict.
 type Urgency struct {
 	// Topic is what the rule's findings endanger. The zero value means TopicHousekeeping.
 	// With TopicOutage, an error means that a part of the cluster is unavailable, and its
 	// problem is listed before all others.
 	Topic Topic
-	// IsAboutInvalidValue is true if the findings name a value in the metadata that is malformed or
-	// not understood. The verdict then states that value instead of what it leaves unknown.
+	// IsAboutInvalidValue is true if the rule reports values in the metadata that are malformed or not
+	// understood. The verdict then mentions the invalid value itself, instead of the things that could
+	// not be determined because of it.
 	IsAboutInvalidValue bool
-	// Priority orders problems of equal severity by the rule of their root cause, highest first.
-	// Rules about failed nodes set it, so that they precede rules about configuration, which have
-	// 0. Advice that is never urgent has less.
+	// Priority orders problems of equal severity by the rule of their root cause, highest first. Rules
+	// about configuration have priority 0. Rules about failed nodes have a positive priority, so that
+	// they come first. Advice that is never urgent has a negative priority.
 	Priority int
 }
 
@@ -90,11 +95,12 @@ type Repair struct {
 	// Nodes are assumed to run again, with their data and cluster membership, and to reach all
 	// peers. They may currently be dead, wiped, draining, removed or unregistered.
 	Nodes []cluster.NodeID
-	// Members are restored like Nodes, but only their place in nodesets is at fault. The process of
-	// one that runs is not suspected of causing an outage.
+	// Members are assumed to be restored in the same way as Nodes. The difference is that only their
+	// membership in nodesets is at fault: if such a node is running, its process is not suspected of
+	// causing an outage.
 	Members []cluster.NodeID
-	// Undrained are registered nodes that are assumed to be read-write and active again. Their
-	// processes stay as they are.
+	// Undrained are registered nodes that are assumed to have the storage state read-write and the
+	// worker state active again. The repair does not start them if they are down.
 	Undrained []cluster.NodeID
 	// Logs are assumed to get a new segment, which ends their sequencer's backoff.
 	Logs []cluster.LogID

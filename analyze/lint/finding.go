@@ -7,13 +7,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Finding is one diagnostic about one cause. It is a plain value: a rule fills in the first group
-// of fields, and the engine the second.
+// A Finding is one diagnostic about one cause. It is a plain value. A rule fills in the fields from
+// Severity to DefectOf, and the engine fills in the rest.
 type Finding struct {
-	// Severity defaults to the rule's severity. With Affected, it is that of the most severe range.
+	// Severity defaults to the rule's severity. If Affected is not empty, it is the severity of the
+	// most severe range.
 	Severity Severity
 	Subject  Subject
-	// Title names the subject and its problem in one line. See also Pass.ReportAs.
+	// Title states the subject and its problem in one line. Pass.ReportAs can build it.
 	Title string
 	// Affected is the exact set of the segments, logs or partitions that the cause affects. It is empty
 	// for a finding that concerns only its subject.
@@ -21,26 +22,31 @@ type Finding struct {
 	// Observed is the value found at Pos, and Expected is what a healthy cluster would have.
 	Observed string
 	Expected string
-	// ShowObserved is true if the reader needs Observed to act, as when the title says only that
-	// values differ. Otherwise only the full report prints Observed.
+	// ShowObserved makes the short report print Observed, which otherwise appears only in the full
+	// report. Set it if the reader needs the value in order to act, for example if the title says only
+	// that some values differ.
 	ShowObserved bool
 	Pos          text.Position
 	// Why explains the consequences for the cluster and its data.
 	Why string
 	// Evidence lists other values that support the finding, and examples of Affected.
 	Evidence []Evidence
-	// MissingNodes are the nodes without which the finding arises, for a finding that is about neither
-	// a node nor segments. See SameNode.
+	// MissingNodes lists the nodes whose absence causes the finding. It is for findings that are about
+	// neither a node nor segments, so that the link SameNode can connect them with the findings about
+	// those nodes.
 	MissingNodes []cluster.NodeID
-	// Actions are the actions that resolve the finding. They never have the operator edit metadata by
-	// hand. A rule need not repeat what the finding's Fault or its causes need.
+	// Actions are what the operator must do to resolve the finding. They never ask the operator to
+	// edit metadata by hand. A rule may omit the actions that the finding's Fault or its causes
+	// already call for.
 	Actions actions.List
-	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
-	// blocks an upgrade only if the target release makes it an error.
+	// IsRestartSafe is true if a rolling restart of a cluster with this finding risks nothing worse
+	// than downtime. Such a finding blocks an upgrade only if it becomes an error under the target
+	// release.
 	IsRestartSafe bool
-	// Unstartable are the nodes that would not come back from a stop, unless Actions are done first.
-	// That is no prohibition, because a restart is part of the repair. The gate for restarts refuses
-	// these nodes, and an upgrade puts Actions before its restarts.
+	// Unstartable lists the nodes that would fail to start again if they were stopped before Actions
+	// are done. The report does not forbid their restart, because a restart is part of the repair.
+	// However, the whatif command refuses a restart of these nodes, and an upgrade plan puts Actions
+	// before its own restarts.
 	Unstartable []cluster.NodeID
 	// IsTransient marks a finding that comes and goes with the restarts, writes and trims of a
 	// healthy cluster. Unless it is an error, comparisons ignore it, and golden files do not store
@@ -49,9 +55,9 @@ type Finding struct {
 	// IsSymptom marks an outage whose title does not give its cause. Unless another finding
 	// explains it, reports say that the cause is unknown.
 	IsSymptom bool
-	// DefectOf is the kind of document if the finding is about a value in it that is unreadable,
-	// unknown or given twice, and otherwise "". A report that lists that value among the mistakes of
-	// an export need not list the finding.
+	// DefectOf is set if the finding is about a value in a document that is unreadable, unknown or
+	// given twice, and is the kind of that document. Otherwise it is "". A report that already lists
+	// that value among the mistakes of an export may omit the finding.
 	DefectOf documents.Kind
 
 	// Rule is the id of the reporting rule.
@@ -59,7 +65,8 @@ type Finding struct {
 	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
 	// cluster. It ends in "#2", "#3" and so on where findings share an entity.
 	Fingerprint string
-	// Fault is the fault of the model that the finding reports, or zero.
+	// Fault identifies the fault that the Model detected and that this finding reports. It is zero for
+	// a finding that the rule detected by itself.
 	Fault Fault
 	// CausedBy lists the fingerprints of the findings that explain this one. See Rule.Explains.
 	CausedBy []string
@@ -72,8 +79,9 @@ type Finding struct {
 // LacksCause reports whether f is an outage that neither its title nor another finding explains.
 func (f *Finding) LacksCause() bool { return f.IsSymptom && len(f.CausedBy) == 0 }
 
-// Entity returns the part of the fingerprint after the "@", without any "#2". It is the key of the
-// subject or, for a set that has no narrower subject than the cluster, "segments", "logs" or
+// Entity returns the text that identifies what f is about, such as "node/N4". It forms the part of
+// the fingerprint after the "@", without a suffix such as "#2". Normally it is f.Subject.Key(). If
+// the subject is the whole cluster and f.Affected is not empty, it is "segments", "logs" or
 // "partitions".
 func (f *Finding) Entity() string {
 	if f.Subject == (Subject{}) && !f.Affected.IsZero() {

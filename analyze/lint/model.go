@@ -5,31 +5,34 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Model is what is known about a cluster beyond its documents. Package diagnosis infers one from
-// the live state.
+// A Model provides the knowledge about a cluster that is inferred from a capture, rather than read
+// directly from its documents. Package diagnosis implements it, using the live state of the nodes.
 type Model interface {
 	// Members returns the distinct members of the nodeset of a replicated segment, with what is
 	// known about their copies.
 	Members(*snapshots.Segment) []cluster.Member
-	// CountLost returns how many of the Members have lost their copies. It is called for every
-	// segment of a finding.
+	// CountLost returns how many members of the segment's nodeset have lost their copies. The engine
+	// calls it for every segment that a finding affects.
 	CountLost(*snapshots.Segment) int
 	// UntrimmableLogs returns the logs that are known to lack the quorum for a trim.
 	UntrimmableLogs() []cluster.LogID
 }
 
-// ModelChecks are the checks of a rule that needs a particular model, such as diagnosis.Checks.
+// ModelChecks supplies the functions of a rule that needs a particular implementation of Model. See
+// Rule.WithModel. diagnosis.Checks is an implementation of ModelChecks.
 type ModelChecks interface {
-	// Bind returns the functions that check the cluster of model.
+	// Bind returns the rule's functions, bound to the given model.
 	Bind(model Model) Checks
-	// IsEmpty reports whether nothing would run on a complete capture, whatever the model.
+	// IsEmpty reports whether the rule lacks any function that would run on a complete capture, with
+	// any model. Validate rejects such a rule.
 	IsEmpty() bool
 }
 
 // Checks are the functions that run a rule on one capture. Each may be nil.
 type Checks struct {
-	// ReportFaults reports the faults that the model has already found, and is nil if there are
-	// none. It runs first, even if a required document is missing.
+	// ReportFaults adds findings for the faults that the model has already detected. It is nil if the
+	// model has detected none that this rule reports. It runs before Run, even if a required document
+	// is missing.
 	ReportFaults func(*Pass)
 	// Run has the meaning of Rule.Run.
 	Run func(*Pass)
@@ -37,7 +40,8 @@ type Checks struct {
 	RunPartial func(*Pass)
 }
 
-// ChecksFor returns the functions that run the rule with model.
+// ChecksFor returns the functions that implement the rule: r.WithModel bound to the given model or,
+// if r.WithModel is nil, r.Run and r.RunPartial.
 func (r *Rule) ChecksFor(model Model) Checks {
 	if r.WithModel != nil {
 		return r.WithModel.Bind(model)
@@ -45,12 +49,14 @@ func (r *Rule) ChecksFor(model Model) Checks {
 	return Checks{Run: r.Run, RunPartial: r.RunPartial}
 }
 
-// A Fault identifies a fault that a model has found. The zero value means none.
+// A Fault identifies something wrong with the cluster that a Model has detected, such as nodes that
+// are down. The zero value means no fault.
 type Fault struct {
 	// Kind is the model's name for faults of this kind, such as "nodes-down".
 	Kind string
 	// Index is the position of the fault in the model's list of conditions.
 	Index int
-	// IsSuspected is true if ordinary operation leaves the same evidence. The finding is then a note.
+	// IsSuspected is true if the fault is not proven, because normal operation, such as a restart,
+	// would leave the same evidence. The finding then gets the severity Note.
 	IsSuspected bool
 }

@@ -16,14 +16,14 @@ import (
 // A Pass is one run of a rule on one capture. It provides the input and collects the findings.
 type Pass struct {
 	Snapshot *snapshots.Snapshot
-	// Model is what is known about the cluster beyond its documents.
+	// Model provides the knowledge about the cluster that is inferred from the capture.
 	Model Model
 
 	rule              *Rule
 	request           Request
 	output            Output
 	fault             Fault                 // set during ForFault
-	reportedPositions map[text.Position]int // the index of each finding of ReportOnce
+	reportedPositions map[text.Position]int // for ReportOnce: the index in output.Findings, by position
 }
 
 // RuleID returns the id of the rule that runs, or "" for a Pass that Rule.Check did not create.
@@ -49,10 +49,11 @@ type Output struct {
 	DependsOnTarget bool
 }
 
-// Reported is a finding as its rule reported it.
+// Reported is a finding as its rule reported it, before the engine has completed or merged it.
 type Reported struct {
 	Finding
-	// Plural is Predicate.Many, or "".
+	// Plural is the end of a title for several subjects, such as "are down", or "". It is the
+	// Predicate.Many that the rule passed to ReportAs.
 	Plural string
 }
 
@@ -64,8 +65,8 @@ type Request struct {
 	Options map[string]int64
 }
 
-// Check runs the rule on a capture. If the rule panics, the output has the panic message and the
-// earlier findings.
+// Check runs the rule on a capture. If the rule panics, Check recovers, and the output contains the
+// panic message and the findings that were reported before the panic.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, model Model, request Request) *Output {
 	pass := &Pass{Snapshot: snapshot, Model: model, rule: r, request: request}
 	pass.callChecks(r.ChecksFor(model))
@@ -97,12 +98,13 @@ func (p *Pass) Target() cluster.Release {
 	return p.request.Target
 }
 
-// Report adds a finding, which must have a title. A rule about segments reports each cause once, with
-// all its segments in Affected. The engine adds their nodesets and positions as examples.
+// Report adds a finding, which must have a title. A rule about segments should report one finding
+// for each cause, and list all affected segments in Finding.Affected. The engine then adds the
+// nodesets and positions of some of these segments as examples.
 func (p *Pass) Report(finding Finding) { p.ReportAs(Predicate{}, finding) }
 
-// ReportOnce is like Report, but drops the finding if an earlier call had the same Finding.Pos.
-// The earlier finding then gains its Unstartable nodes.
+// ReportOnce adds a finding, unless an earlier call of ReportOnce added one with the same
+// Finding.Pos. In that case, it only adds the nodes in finding.Unstartable to the earlier finding.
 func (p *Pass) ReportOnce(finding Finding) {
 	if i, isReported := p.reportedPositions[finding.Pos]; isReported {
 		first := &p.output.Findings[i]
@@ -116,23 +118,28 @@ func (p *Pass) ReportOnce(finding Finding) {
 	p.Report(finding)
 }
 
-// ForFault calls report, and sets Finding.Fault in the findings that it adds.
+// ForFault calls the function report, and sets Finding.Fault to the given fault in every finding
+// that is added during the call.
 func (p *Pass) ForFault(fault Fault, report func()) {
 	p.fault = fault
 	report()
 	p.fault = Fault{}
 }
 
-// A Predicate is what a title says about its subject.
+// A Predicate is the part of a finding's title that follows the subject, in singular and plural
+// form.
 type Predicate struct {
-	// One follows one subject, as in "is down", and Many several, as in "are down". Many may be empty.
+	// One is the singular form, such as "is down". Many is the plural form, such as "are down", and
+	// may be empty.
 	One, Many string
 }
 
-// ReportAs adds a finding. Unless the finding has a title, it gets its subject followed by says.One.
+// ReportAs adds a finding. If the finding has no title, ReportAs builds one from the subject and
+// says.One, such as "N3 is down".
 //
-// The engine states findings with the same says.Many in one sentence. If they are about single logs
-// or partitions, and have the same causes, it merges them into one finding.
+// The engine uses says.Many to summarize several findings in one sentence, such as
+// "N3 and N5 are down". If findings with the same says.Many are about single logs or partitions,
+// and have the same causes, the engine also merges them into one finding.
 func (p *Pass) ReportAs(says Predicate, finding Finding) {
 	if finding.Title == "" {
 		finding.Title = wording.Capitalize(finding.Subject.DisplayName()) + " " + says.One
@@ -153,9 +160,10 @@ func (p *Pass) ReportAs(says Predicate, finding Finding) {
 // maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
 const maxDetailedFindings = 256
 
-// WantsDetails reports whether the next finding should have actions and explanations. Rules
-// whose findings are not bounded by the size of a real cluster ask it, because hostile input can
-// name thousands of unknown nodes. No limit applies to the findings, or to the sets they affect.
+// WantsDetails reports whether the rule should fill in the actions and explanations of its next
+// finding. It returns false once the rule has reported maxDetailedFindings findings. A rule should
+// call it if hostile input can multiply its findings, for example by listing thousands of unknown
+// nodes. The number of findings and the size of their affected sets are never limited.
 func (p *Pass) WantsDetails() bool { return len(p.output.Findings) < maxDetailedFindings }
 
 // MarkMissing records that the rule needs a document that is absent, incomplete or undecodable.
@@ -166,14 +174,17 @@ func (p *Pass) MarkMissing(kind documents.Kind) {
 	}
 }
 
-// MarkUndecided records that the rule cannot tell, for another reason than a missing document.
-// reason is a clause, such as "the address of N3 is not understood". Unless the rule reports a
-// finding, its outcome is then undecided. A rule that does not apply just returns, and has passed.
+// MarkUndecided records that the rule cannot reach a result, for a reason other than a missing
+// document. The given reason is a clause, such as "the address of N3 is not understood". Unless the
+// rule reports a finding, its outcome is then undecided.
+//
+// A rule that does not apply to the cluster should simply return, and then counts as passed.
 func (p *Pass) MarkUndecided(reason string) {
 	p.output.UndecidedReason = cmp.Or(p.output.UndecidedReason, reason)
 }
 
-// RequireKnown returns known. If known is false, it also calls MarkUndecided with reason.
+// RequireKnown marks the rule as undecided, with the given reason, if the argument known is false.
+// It returns that argument, so that a rule can call it in a condition.
 func (p *Pass) RequireKnown(known bool, reason string) bool {
 	if !known {
 		p.MarkUndecided(reason)
@@ -181,9 +192,11 @@ func (p *Pass) RequireKnown(known bool, reason string) bool {
 	return known
 }
 
-// RequireUnderstood marks the rule as undecided if a document in Rule.Requires or in others has a
-// value whose meaning is unknown. It returns false if a value did not even parse, so that a
-// finding might rest on the zero value in its place.
+// RequireUnderstood marks the rule as undecided if a document that it needs contains a value whose
+// meaning is unknown. It examines the documents in Rule.Requires, and those of the given kinds.
+//
+// It returns false if such a value could not even be parsed. The loaded document then contains a
+// zero value in its place, which could lead to a false finding.
 func (p *Pass) RequireUnderstood(others ...documents.Kind) (isParsed bool) {
 	isParsed = true
 	for _, value := range p.Snapshot.UnknownValues {
@@ -195,7 +208,8 @@ func (p *Pass) RequireUnderstood(others ...documents.Kind) (isParsed bool) {
 	return isParsed
 }
 
-// Require returns known. If known is false, it also marks the document kind as missing.
+// Require marks the document of the given kind as missing if the argument known is false. It
+// returns that argument, so that a rule can call it in a condition.
 func (p *Pass) Require(known bool, kind documents.Kind) bool {
 	if !known {
 		p.MarkMissing(kind)
@@ -213,11 +227,12 @@ func (p *Pass) RequireDocuments(kinds ...documents.Kind) bool {
 	return canRun
 }
 
-// CheckRequirements returns the required documents that are absent, incomplete or defective, and
-// whether a check of the rule that needs them can still run. A check can run on a document with a
-// defect, on partial logs, partial query results and a partial snapshot repository, and is then
-// undecided unless it reports a finding. For a partial nodes configuration, see
-// AcceptsPartialNodes.
+// CheckRequirements returns those of the required documents that are absent, incomplete or
+// defective in s. canRun reports whether the rule can nevertheless run on what s contains.
+//
+// A rule can run on a document with a defect, and on a part of the log metadata, of a query result
+// or of the snapshot repository. It is then undecided unless it reports a finding. It can run on a
+// part of the nodes configuration only if it sets AcceptsPartialNodes.
 func (r *Rule) CheckRequirements(
 	s *snapshots.Snapshot, required ...documents.Kind,
 ) (missing []documents.Kind, canRun bool) {
@@ -233,7 +248,8 @@ func (r *Rule) CheckRequirements(
 	return missing, canRun
 }
 
-// hasUsablePart reports whether s has a part of an incomplete document that the rule can check.
+// hasUsablePart reports whether the rule can run on the part that s contains of an incompletely
+// captured document of the given kind.
 func (r *Rule) hasUsablePart(s *snapshots.Snapshot, kind documents.Kind) bool {
 	switch {
 	case kind == documents.NodesConfig:

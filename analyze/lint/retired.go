@@ -2,14 +2,16 @@ package lint
 
 import "restate-lint/internal/wording"
 
-// A RetiredRule is a built-in rule that no longer exists. Golden files and suppressions outlive
-// releases, so they may still have its id.
+// A RetiredRule is a built-in rule that no longer exists. Golden files and suppressions that were
+// written for an older version of restate-lint may still refer to its id.
 type RetiredRule struct {
 	ID string
-	// Successors are the ids of the rules that cover its subject now. A rule about segments is first.
+	// Successors are the ids of the rules that replace the retired rule. If one of them is about
+	// segments, it is listed first.
 	Successors []string
-	// IsMerged is true if the successors report the same problems about the same entities. Only then
-	// does an accepted or suppressed finding of the rule count for them.
+	// IsMerged is true if the successors report the same problems about the same entities as the
+	// retired rule did. Only then does a golden file or a suppression that covers a finding of the
+	// retired rule also cover the findings of the successors.
 	IsMerged bool
 }
 

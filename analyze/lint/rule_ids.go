@@ -1,7 +1,8 @@
 package lint
 
-// The ids of the built-in rules to which other code refers: a rule that explains their findings, or
-// a report that treats them specially. Each of these rules has its constant as its Rule.ID.
+// The ids of those built-in rules that other code refers to, for example to declare that a rule
+// explains their findings, or to treat them specially in a report. Each of these rules uses its
+// constant as its Rule.ID.
 const (
 	RuleAbsentNodeReferenced       = "absent-node-referenced"
 	RuleFingerprintMismatch        = "fingerprint-mismatch"

@@ -10,7 +10,8 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// unexplainedSuppression stands for the suppression of a range in a line, which has no reason.
+// unexplainedSuppression replaces every suppression in Set.Lines, which prints no reasons. Ranges
+// that were suppressed for different reasons can then be merged.
 var unexplainedSuppression = &Suppression{}
 
 // Lines returns the set as text, with one line for each log and severity. The lines omit the
@@ -36,7 +37,7 @@ func (s Set) Lines() (lines []string) {
 	return lines
 }
 
-// formatLine returns the line for ranges, which differ only in First and Last.
+// formatLine returns one line of Set.Lines. The given ranges must differ only in First and Last.
 func formatLine(unit Unit, ranges []Range) string {
 	first := ranges[0]
 	var line []byte
@@ -59,7 +60,8 @@ func formatLine(unit Unit, ranges []Range) string {
 	return string(line)
 }
 
-// adjective returns the text that precedes the word "segment" in a line.
+// adjective returns "trimmed " for a trimmed range, and otherwise "". Set.Lines prints it before
+// the word "segment".
 func (r Range) adjective() string { return wording.If(r.IsTrimmed, "trimmed ") }
 
 // appendIDs appends "7" or "0-4" to text.

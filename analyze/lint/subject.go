@@ -41,8 +41,8 @@ func (s *Subject) Element() (Unit, Range) {
 	return "", Range{}
 }
 
-// WithElement returns the subject, narrowed to the first element of r, which is a range of the
-// given unit.
+// WithElement returns a copy of s that identifies the first segment, log or partition of r. The
+// given unit determines which of these three r contains.
 func (s Subject) WithElement(unit Unit, r Range) Subject {
 	switch unit {
 	case SegmentUnit:
@@ -149,8 +149,8 @@ func (s Subject) Key() string {
 // DocumentPos returns the position of the start of d, for a finding that concerns no single value.
 func DocumentPos(d *documents.Document) text.Position { return d.Pos(d.Offset, "") }
 
-// DocumentSubject returns the subject for a document. part, which may be empty, names a section or
-// an aspect of it.
+// DocumentSubject returns the subject for a finding about a document. The argument part identifies
+// a section or an aspect of the document, and may be empty.
 func DocumentSubject(kind documents.Kind, part string) Subject {
 	return Subject{Document: string(kind), Part: part}
 }

@@ -17,9 +17,12 @@ func IsRuleID(id string) bool {
 	return true
 }
 
-// Validate returns an error for the first mistake in rules that could let a capture pass unchecked,
-// or produce findings that a golden file cannot hold. The list must not be empty. Each rule needs
-// a unique id in kebab case that no retired rule had, a severity, and either Run or WithModel.
+// Validate checks the declarations of the given rules, and returns an error for the first mistake.
+// It detects the mistakes that could let a capture pass unchecked, or produce findings that a
+// golden file cannot store.
+//
+// The list must not be empty. Each rule needs a severity, either Run or WithModel, and a unique id
+// in kebab case that did not belong to a retired rule.
 func Validate(rules []*Rule) error {
 	if len(rules) == 0 {
 		return errors.New("the list of rules is empty")
