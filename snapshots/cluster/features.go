@@ -1,7 +1,8 @@
 package cluster
 
-// A Feature is a capability or a behaviour that Restate has from some release on. Code that depends
-// on the release asks for a Feature instead of comparing version numbers.
+// A Feature is a capability or a behaviour that Restate gained in a particular release, and that
+// all later releases keep. Code that depends on the release tests for a Feature with Release.Has,
+// instead of comparing version numbers.
 type Feature uint8
 
 // The features, from the oldest to the newest.
@@ -13,10 +14,10 @@ const (
 	// DrainCommands means that restatectl can drain a worker, and remove a member of the metadata
 	// store.
 	DrainCommands
-	// ReadOnlyAcceptsWrites means that a read-only log server takes records of the nodesets that
-	// name it.
+	// ReadOnlyAcceptsWrites means that a read-only log server accepts new records for the nodesets
+	// that it already belongs to.
 	ReadOnlyAcceptsWrites
-	// SingleAddressOption means that the restatectl of the release has --single-address.
+	// SingleAddressOption means that restatectl supports the option --single-address.
 	SingleAddressOption
 	// CreatesFingerprint means that a starting node gives the cluster a fingerprint if it has none.
 	CreatesFingerprint
@@ -30,25 +31,28 @@ const (
 	// RejectsOldProtocols means that new invocations of a deployment with an older service protocol
 	// than V5 fail.
 	RejectsOldProtocols
-	// NodeTables means that each node provides its rows of the tables loglet_workers and config.
+	// NodeTables means that the SQL tables "loglet_workers" and "config" exist, to which each node
+	// contributes its own rows.
 	NodeTables
-	// FeatureFlags means that the nodes configuration and the status of a partition list their
-	// features.
+	// FeatureFlags means that the nodes configuration and the status of a partition each contain a
+	// list of features.
 	FeatureFlags
-	// ConcurrencyRules means that partitions write the rule book to their logs.
+	// ConcurrencyRules means that partitions write the rule book (the metadata document rule_book) to
+	// their logs.
 	ConcurrencyRules
 	// ConvertsLegacySchema means that a node converts a schema registry in the format of 1.4 when
 	// it starts.
 	ConvertsLegacySchema
 	// LeadershipPolicy means that the leader election of a partition can be frozen or pinned.
 	LeadershipPolicy
-	// ReadsProveLeader means that a response to an ingress read shows that the partition has a
-	// working leader.
+	// ReadsProveLeader means that a response to a read request through the ingress proves that the
+	// partition has a working leader.
 	ReadsProveLeader
 	// LastReplicaLeads means that the last replica of a replica set is the preferred leader,
 	// instead of the first.
 	LastReplicaLeads
-	// PrefersIPv6 means that a node without a configured address advertises that of its IPv6 route.
+	// PrefersIPv6 means that a node without a configured address advertises the address of its IPv6
+	// route.
 	PrefersIPv6
 	// SortedReplicasInLog means that the server log lists replicas by id, and so does not show the
 	// preferred leader.
@@ -58,15 +62,16 @@ const (
 	LeadershipCommand
 	// LogsEveryLeader means that the server log has a line for each new partition leader.
 	LogsEveryLeader
-	// NodeTLS means that a node reads the table tls, and can connect to a peer at https://.
+	// NodeTLS means that a node reads the section "tls" of its configuration, and can connect to a
+	// peer at an https:// address.
 	NodeTLS
 	// DisableSchedulerOption means that the option worker.disable-scheduler exists.
 	DisableSchedulerOption
 	// ReportsStorageFeatures means that the table partition_state has the column
 	// enabled_storage_features.
 	ReportsStorageFeatures
-	// VqueuesByDefault means that partitions use virtual queues and their scheduler without an
-	// option.
+	// VqueuesByDefault means that partitions use virtual queues (vqueues) and their scheduler by
+	// default, without an option that enables them.
 	VqueuesByDefault
 	// ReadsCompactSchema means that nodes read the schema registry in its compact encoding.
 	ReadsCompactSchema
@@ -80,8 +85,8 @@ const (
 	MetadataInGCS
 	// DefaultSnapshotInterval means that a snapshot interval is set by default.
 	DefaultSnapshotInterval
-	// WritesCompactSchema means that nodes write the schema registry in its compact encoding
-	// without an option.
+	// WritesCompactSchema means that nodes write the schema registry in its compact encoding by
+	// default, without an option that enables it.
 	WritesCompactSchema
 )
 
@@ -128,5 +133,6 @@ func (feature Feature) Since() Release { return featureTable[feature] }
 // IsZero), and for a pre-release of the first release with the feature.
 func (release Release) Has(feature Feature) bool { return release.Compare(feature.Since()) >= 0 }
 
-// MayHave is like Has, but returns true for an unknown release.
+// MayHave reports whether the release may have the feature. It differs from Has only in that it
+// returns true for an unknown release.
 func (release Release) MayHave(feature Feature) bool { return release.IsZero() || release.Has(feature) }

@@ -24,19 +24,20 @@ type GenerationalNodeID struct {
 	Generation uint32
 }
 
-// LogID names a log. By default the log of partition p has the id p.
+// LogID identifies a log. By default, the log of partition p has the id p.
 type LogID uint32
 
-// PartitionID names a partition. Restate uses 0 to 65535; larger values are kept so that they can
-// be reported.
+// PartitionID identifies a partition. Restate uses the ids 0 to 65535. Larger values in a capture
+// are preserved, so that they can be reported.
 type PartitionID uint32
 
-// SegmentIndex counts the segments of one log from 0. Indexes of a chain grow but may skip: a
-// segment that was replaced while empty leaves a hole, and a seal marker repeats the index of the
+// SegmentIndex numbers the segments of one log, starting at 0. Indexes increase along the log's
+// chain of segments, but need not be consecutive: a segment that was replaced while it was empty
+// leaves a gap. A seal marker, which is the entry that closes a chain, repeats the index of the
 // segment before it.
 type SegmentIndex uint32
 
-// LSN is the position of a record in a log, over all its segments.
+// LSN is a log sequence number: the position of a record in a log, counted across all its segments.
 type LSN uint64
 
 const (
@@ -48,16 +49,16 @@ const (
 	MaxLSN LSN = math.MaxUint64
 )
 
-// LogletID names one segment's loglet: the log in the upper 32 bits, the segment index in the
-// lower, printed "0_1". Loglets of kind local that Restate 1.0 or 1.1 created carry a random id
-// instead.
+// LogletID identifies the loglet that stores one segment. The upper 32 bits are the log id, and the
+// lower 32 bits the segment index. It is printed as "0_1" for segment 1 of log 0. Loglets of the
+// kind "local" that Restate 1.0 or 1.1 created have a random id instead.
 type LogletID uint64
 
-// Version counts the writes to one metadata document, printed "v22". The first write is 1; 0 is
-// invalid.
+// Version is the version of a metadata document, and is printed as "v22". The first write creates
+// version 1, and each further write increments it. 0 is invalid.
 type Version uint32
 
-// LeaderEpoch counts the leaders of a partition, printed "e2". The first is 1.
+// LeaderEpoch numbers the successive leaders of a partition, starting at 1. It is printed as "e2".
 type LeaderEpoch uint64
 
 // NewLogletID composes the id that Restate's logs controller gives to a segment (Restate 1.2 and
@@ -174,9 +175,10 @@ func parseDecimal(digits string, limit uint64) (value uint64, ok bool) {
 	return value, err == nil && value <= limit
 }
 
-// HLC is a hybrid logical clock timestamp as Restate writes it since 1.6 (modified_at, tail_ts):
-// milliseconds since 2022-01-01 UTC in the upper 42 bits and a counter in the lower 22, plus one. 0
-// means that there is none.
+// HLC is a hybrid logical clock timestamp, as Restate 1.6 and later write it in the fields
+// modified_at and tail_ts. The value 0 means that there is no timestamp. For any other value,
+// subtracting 1 yields the milliseconds since 2022-01-01 UTC in the upper 42 bits, and a counter in
+// the lower 22.
 type HLC uint64
 
 const (
@@ -184,8 +186,8 @@ const (
 	hlcEpoch       = 1640995200000 // 2022-01-01T00:00:00Z in Unix milliseconds
 )
 
-// Time returns the physical part of the timestamp in UTC, exact to the millisecond, and whether
-// there is one.
+// Time returns the wall-clock time of the timestamp in UTC, to the millisecond. The second result
+// is false if the timestamp is 0.
 func (timestamp HLC) Time() (time.Time, bool) {
 	if timestamp == 0 {
 		return time.Time{}, false
@@ -193,9 +195,10 @@ func (timestamp HLC) Time() (time.Time, bool) {
 	return time.UnixMilli(int64((timestamp-1)>>hlcCounterBits) + hlcEpoch).UTC(), true
 }
 
-// Fingerprint distinguishes clusters of the same name; 0 means none. Restate generates one since
-// 1.5, and for an older cluster when a node joins. Metadata stores it as a number, while logs and
-// errors print it as text.
+// Fingerprint is a number that distinguishes clusters of the same name. 0 means that the cluster
+// has none. Restate generates a fingerprint since 1.5, and gives an older cluster one when a node
+// joins. The metadata stores it as a number, while server logs and error messages print it as text
+// (see String).
 type Fingerprint uint64
 
 // String returns the text form: the number with its bytes reversed, as 11 digits in base 62.

@@ -2,8 +2,8 @@ package cluster
 
 import "strconv"
 
-// Member is one entry of a nodeset, with what the input shows about its node. State, Location and
-// Defect are meaningful only if Class is Registered.
+// Member is one entry of a nodeset, together with what the capture reveals about that node. State,
+// Location and Defect are meaningful only if Class is Registered.
 type Member struct {
 	Node     NodeID
 	Class    Class
@@ -12,9 +12,10 @@ type Member struct {
 	Location Location
 }
 
-// A Defect is a reason, other than its class and its storage state, why a member does not serve its
-// copies. The nodes configuration shows only the first two. Package durability derives the others,
-// for each segment, from the tables and the data directories of the log servers.
+// A Defect is a reason why a registered member may be unable to serve its copies of the records,
+// other than its storage state. LacksRole and StateNotShown are read from the nodes configuration.
+// Package durability derives the other values for each segment, from the SQL tables and the data
+// directories of the log servers.
 type Defect uint8
 
 // The values of Defect. The zero value means that the input shows none.
@@ -26,24 +27,25 @@ const (
 	StateNotShown
 	// EmptiedDisk means that the log store was emptied, or restored from an older copy.
 	EmptiedDisk
-	// ForeignDisk means that the log store is that of another cluster, or of another history of this
-	// cluster.
+	// ForeignDisk means that the node's log store belongs to another cluster, or to another history of
+	// this cluster.
 	ForeignDisk
 	// NoRecords means that the node has no record of any older segment. It lost its disk, is another
 	// server under the same id, or was down while the records were written.
 	NoRecords
-	// ShortTail means that the node lacks the end of a sealed segment, which too few members have.
+	// ShortTail means that the node lacks the last records of a sealed segment, and that too few of
+	// the other members have those records.
 	ShortTail
 )
 
-// A Holding says whether a member holds its copies of the records of a segment.
+// A Holding classifies whether a nodeset member still holds its copies of a segment's records.
 type Holding uint8
 
 // The values of Holding.
 const (
 	// HoldsCopies means that nothing in the input indicates otherwise.
 	HoldsCopies Holding = iota
-	// MayHoldCopies means that the input cannot tell.
+	// MayHoldCopies means that the input is not enough to decide.
 	MayHoldCopies
 	// HasNoCopies means that the member has no copies, but may never have received any.
 	HasNoCopies
@@ -51,12 +53,14 @@ const (
 	LostCopies
 )
 
-// Holding returns whether the member holds its copies, and the reason as the mark that reports
-// print after its id. The mark is empty for a read-write member without a defect.
+// Holding returns whether the member still holds its copies of the records. mark is the short
+// reason that reports print after the member's id, such as "removed" or "lost its disk". It is
+// empty for a read-write member without a defect.
 //
-// Restate chooses only log servers for a nodeset, and a node that loses the role keeps its storage
-// state (1.2 to 1.8). A provisioning node without the role is therefore not the server that the
-// nodeset means: it got the id of one that was erased from the nodes configuration.
+// A provisioning node without the log-server role counts as having lost its copies. Restate chooses
+// only log servers for a nodeset, and a node that loses the role keeps its storage state (1.2 to
+// 1.8). So such a node cannot be the original member: it took over the id of a log server that was
+// erased from the nodes configuration.
 func (member Member) Holding() (_ Holding, mark string) {
 	if member.Class == Undetermined {
 		return MayHoldCopies, member.Class.String()
@@ -92,44 +96,48 @@ func (member Member) Holding() (_ Holding, mark string) {
 	return MayHoldCopies, strconv.Quote(string(state)) // it may contain any text
 }
 
-// HasUnknownState reports whether the member is a registered node whose storage state is not shown,
-// or is none of StorageStates.
+// HasUnknownState reports whether the member is a registered node whose storage state is either
+// missing from the capture, or not one of StorageStates.
 func (member Member) HasUnknownState() bool {
 	isKnown := member.State.Known() && member.Defect != StateNotShown
 	return member.Class == Registered && !isKnown
 }
 
-// WasNeverLogServer reports whether the member is a registered node that has never run a log
-// server, and is not going to.
+// WasNeverLogServer reports whether the member is a registered node that has never run a log server
+// and is not about to start one: it lacks the role, and its storage state is still provisioning.
 func (member Member) WasNeverLogServer() bool {
 	return member.Class == Registered && member.Defect == LacksRole && member.State.IsProvisioning()
 }
 
-// IsLost reports whether the Holding of the member is LostCopies.
+// IsLost reports whether the member has lost its copies, that is, whether Holding returns
+// LostCopies.
 func (member Member) IsLost() bool {
 	holding, _ := member.Holding()
 	return holding == LostCopies
 }
 
-// MayHaveCopies reports whether the Holding of the member is HoldsCopies or MayHoldCopies.
+// MayHaveCopies reports whether the member may still hold its copies, that is, whether Holding
+// returns HoldsCopies or MayHoldCopies.
 func (member Member) MayHaveCopies() bool {
 	holding, _ := member.Holding()
 	return holding <= MayHoldCopies
 }
 
 // AcceptsWrites reports whether the member stores new records while it is running. For a read-only
-// member this depends on release, which is zero if unknown.
+// member, the answer depends on the Restate release: see StorageState.AcceptsWrites. Pass the zero
+// ReleaseRange if the release is unknown.
 func (member Member) AcceptsWrites(release ReleaseRange) bool {
 	return member.Class == Registered && member.State.AcceptsWrites(release)
 }
 
-// CanRespond reports whether the member takes part in sealing and in finding the tail while it is
-// running.
+// CanRespond reports whether the member, while it is running, responds to the requests that seal a
+// segment or find its tail (the end of its records).
 func (member Member) CanRespond() bool {
 	return member.Class == Registered && member.State.CanRespond()
 }
 
-// Label returns the mark of the member, or its class if it has none. See Holding.
+// Label returns a short description of the member for display. That is the mark that Holding
+// returns, such as "lost its disk", or else the member's class, "registered".
 func (member Member) Label() string {
 	if _, mark := member.Holding(); mark != "" {
 		return mark
@@ -137,9 +145,10 @@ func (member Member) Label() string {
 	return member.Class.String()
 }
 
-// MayBeWriteQuorum reports whether the distinct members may have been the write quorum of a record,
-// and so the only nodes that received it. A member without a location, such as a removed one, may
-// have been in any zone and region.
+// MayBeWriteQuorum reports whether the given members alone could have satisfied the replication
+// property. If so, some record may be stored on these members and nowhere else. The list must not
+// contain duplicates. A member without a location, such as a removed one, is assumed to have been
+// in a zone and a region of its own.
 func MayBeWriteQuorum(members []Member, replication Replication) bool {
 	for _, scope := range scopes {
 		factor, _ := replication.Factor(scope)

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// A Pool is a set of usable log servers. It measures the redundancy of many nodesets much faster
-// than a Checker for each could, because it looks up the failure domains of each server only once.
-// A Pool is not safe for concurrent use.
+// A Pool is a set of usable log servers, against which ToleratedFailures measures the redundancy of
+// nodesets. For many nodesets, a Pool is much faster than one Checker for each, because it looks up
+// the zone and region of each server only once. A Pool is not safe for concurrent use.
 type Pool struct {
 	servers IDMap[NodeID, *pooledServer]
 	queries int             // the number of calls of ToleratedFailures
@@ -45,9 +45,9 @@ func NewPool(servers []Member) *Pool {
 	return pool
 }
 
-// ToleratedFailures returns the largest number of servers that may fail, whichever they are, so
-// that the members of nodeset in the pool still form a write quorum for replication. It returns -1
-// if they do not form one even without a failure.
+// ToleratedFailures returns how many servers may fail, in the worst case, while the given nodeset
+// keeps a write quorum under the given replication property. Only members that are in the pool
+// count. It returns -1 if those members are not a write quorum even without a failure.
 func (pool *Pool) ToleratedFailures(nodeset []NodeID, replication Replication) int {
 	if replication == (Replication{}) {
 		return -1
@@ -69,8 +69,8 @@ func (pool *Pool) ToleratedFailures(nodeset []NodeID, replication Replication) i
 	return tolerated
 }
 
-// failuresToBreak returns the fewest failures after which the members of the current nodeset span
-// fewer than factor domains at scope.
+// failuresToBreak returns the smallest number of servers in pool.members that must fail so that the
+// rest no longer meet the given replication factor at the given scope.
 func (pool *Pool) failuresToBreak(scope Scope, factor int) (failures int) {
 	if scope == NodeScope {
 		return max(len(pool.members)-factor+1, 0)

@@ -7,16 +7,17 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// FMajority is the result of checking whether a set of responding nodes rules out a write quorum
-// among the remaining nodes. That is required to seal a loglet, find its tail or read past a gap.
-// The constants are ordered from weakest to strongest.
+// FMajority is the result of checking whether a set of responding nodes is an f-majority of a
+// nodeset. A set is an f-majority if the remaining members cannot form a write quorum, so that
+// every acknowledged record has reached some node in the set. Restate needs an f-majority to seal a
+// loglet, find its tail or read past a gap. The constants are ordered from weakest to strongest.
 type FMajority uint8
 
 const (
 	// NoFMajority means that the set has too few members.
 	NoFMajority FMajority = iota
-	// BestEffort means that the set contains every authoritative member, but still does not rule
-	// out a write quorum.
+	// BestEffort means that the set is not an f-majority, although it contains every authoritative
+	// member, that is, every member that is not in the storage state data-loss.
 	BestEffort
 	// SuccessWithRisk means that the set is an f-majority only if members that lost data are
 	// counted.
@@ -39,9 +40,9 @@ func (majority FMajority) MarshalText() ([]byte, error) { return []byte(majority
 // Majority returns the quorum size of a metadata cluster with the given number of voters.
 func Majority(voters int) int { return voters/2 + 1 }
 
-// Checker decides which sets of nodes are quorums of a nodeset under a replication property, like
-// Restate's nodeset checker since 1.2. The tests compare both on 3,000 clusters. A Checker is
-// immutable, and safe for concurrent use.
+// Checker decides whether a set of nodes is a write quorum or an f-majority of one nodeset, under
+// one replication property. It gives the same answers as Restate's nodeset checker since 1.2, and
+// the tests compare both on 3,000 clusters. A Checker is immutable, and safe for concurrent use.
 type Checker struct {
 	replication Replication
 	effective   []Member
@@ -49,10 +50,13 @@ type Checker struct {
 	domains [len(scopes)][][]Member
 }
 
-// NewChecker returns a checker for the effective nodeset: the members that are neither Removed nor
-// disabled. Unknown members count as provisioning nodes without a location, regardless of their
-// other fields; Undetermined members are taken as given. Of duplicate members, the first counts.
-// Unlisted members are left out, which is exact for write quorums and the best case for f-majorities.
+// NewChecker returns a checker for the given nodeset. Quorums are computed over the effective
+// nodeset, which consists of the members that are neither Removed nor disabled.
+//
+// An Unknown member counts as a provisioning node without a location, regardless of its other
+// fields. An Undetermined member is used as given. An Unlisted member is left out, which is exact
+// for write quorums and the best case for f-majorities. If a node is listed twice, its first entry
+// counts.
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members)}
 	checker.effective = slices.DeleteFunc(checker.effective, Member.isDropped)
@@ -105,8 +109,8 @@ func IDs(members []Member) []NodeID {
 	return ids
 }
 
-// DomainsAt groups members by their failure domain at scope. Members without a location label at
-// that scope are left out.
+// DomainsAt groups the members by their failure domain at the given scope: by node, by zone or by
+// region. Members whose location lacks a label for that scope are left out.
 func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 	if scope == NodeScope {
 		return slices.AppendSeq(make([][]Member, 0, len(members)), slices.Chunk(members, 1))
@@ -126,14 +130,16 @@ func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 	return domains
 }
 
-// Effective returns the effective nodeset in the order of the nodeset. The caller must not change
-// it.
+// Effective returns the members that count in quorums (see NewChecker), in their original order.
+// The caller must not modify the result.
 func (checker *Checker) Effective() []Member { return checker.effective }
 
-// WriteQuorum reports whether the effective members selected by in span as many failure domains as
-// the replication property requires, at every scope that it constrains. It ignores storage states,
-// so in must select only members that were or could be written to. It returns false for an empty
-// replication property.
+// WriteQuorum reports whether a set of members is a write quorum: whether it spans as many nodes,
+// zones and regions as the replication property requires. The set consists of the effective members
+// for which the predicate "in" returns true.
+//
+// WriteQuorum ignores storage states, so the predicate must select only members that were or could
+// be written to. The result is false for an empty replication property.
 func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 	for _, scope := range scopes {
 		factor, _ := checker.replication.Factor(scope)
@@ -152,14 +158,16 @@ func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 	return checker.replication != Replication{}
 }
 
-// FMajority checks whether the effective members selected by in form an f-majority: at some
-// constrained scope, they cover so many failure domains completely that the remaining domains
-// cannot satisfy the replication property.
+// FMajority checks whether a set of members is an f-majority. The set consists of the effective
+// members for which the predicate "in" returns true. It is an f-majority if, at some scope that the
+// replication property constrains, it contains so many complete failure domains that the remaining
+// domains cannot satisfy the property. For example, with three members and {node: 2}, any two
+// members are an f-majority.
 //
-// As in Restate, two kinds of sets fail although the other members contain no write quorum. If the
-// effective nodeset has no write quorum at all, at least one domain must still be complete. And a
-// zone or region in which only some members lost data is never complete. No set passes for an empty
-// replication property.
+// As in Restate, a set can fail in two cases although the other members contain no write quorum.
+// First, even if the whole effective nodeset is not a write quorum, the set must contain at least
+// one complete domain. Second, a zone or region never counts as complete if some, but not all, of
+// its members lost data. No set passes for an empty replication property.
 func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 	if checker.replication == (Replication{}) {
 		return NoFMajority
@@ -173,8 +181,8 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 			continue
 		}
 		needed := max(len(checker.domains[scope])-factor, 0) + 1
-		// Of the domains whose members are all selected, an intact one has no member that lost data,
-		// and a lossy one has only such members.
+		// Count the domains whose members are all in the set. Such a domain is intact if none of its
+		// members lost data, and lossy if all of them did.
 		intactDomains, lossyDomains := 0, 0
 		for _, domain := range checker.domains[scope] {
 			if slices.ContainsFunc(domain, out) {
@@ -212,7 +220,8 @@ type MemberCounts struct {
 	Lost int
 }
 
-// Add counts member by its class and state. It does not increment Distinct.
+// Add increments the counters that match the class and the state of the given member. It does not
+// increment Distinct.
 func (c *MemberCounts) Add(member Member) {
 	if member.IsLost() {
 		c.Lost++
@@ -231,7 +240,8 @@ func (c *MemberCounts) Add(member Member) {
 	}
 }
 
-// Effective returns the number of members over which Restate is known to compute quorums.
+// Effective returns the size of the effective nodeset, over which Restate computes quorums. It
+// excludes the removed, unlisted and disabled members.
 func (c *MemberCounts) Effective() int { return c.Distinct - c.Removed - c.Unlisted - c.Disabled }
 
 // Shortfall describes a scope at which a set of nodes spans fewer failure domains than a
@@ -249,8 +259,8 @@ func (checker *Checker) Shortfalls() []Shortfall {
 	return shortfalls(checker.effective, checker.replication)
 }
 
-// shortfalls returns the scopes at which members, which must be distinct, cannot satisfy
-// replication, smallest scope first.
+// shortfalls returns the scopes at which the given members span too few failure domains for the
+// replication property, smallest scope first. The list of members must not contain duplicates.
 func shortfalls(members []Member, replication Replication) (missing []Shortfall) {
 	for _, scope := range scopes {
 		want, constrained := replication.Factor(scope)
@@ -264,8 +274,8 @@ func shortfalls(members []Member, replication Replication) (missing []Shortfall)
 	return missing
 }
 
-// countDomains returns the number of failure domains at scope that the distinct members span, but
-// at most limit.
+// countDomains returns the number of nodes, zones or regions, depending on scope, that the given
+// members span. It stops counting at limit. The list of members must not contain duplicates.
 func countDomains(scope Scope, members []Member, limit int) int {
 	if scope == NodeScope {
 		return min(len(members), limit)

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Release is a version of Restate, ordered by Compare. The zero value stands for a release that the
-// input does not show.
+// Release is a version of Restate. Use Compare to order releases. The zero value means that the
+// release is unknown.
 type Release struct {
 	Major, Minor, Patch int
 	// Pre is the suffix, such as "rc.1", "dev" or "hotfix.3", or "" for a final release.
@@ -39,9 +39,10 @@ func (release Release) IsZero() bool {
 	return release.Major == 0 && release.Minor == 0 && release.Patch == 0
 }
 
-// Compare returns a number below, at or above 0 as the release is older than, equal to or newer
-// than the other. A pre-release is older than its release, and a hotfix is newer, unlike in
-// semantic versioning. The zero Release is older than all others.
+// Compare returns a negative number if the release is older than the other one, 0 if they are
+// equal, and a positive number if it is newer. A pre-release is older than its final release. A
+// hotfix is newer than its final release, unlike in semantic versioning. The zero Release is older
+// than all others.
 func (release Release) Compare(other Release) int {
 	numbers := cmp.Or(cmp.Compare(release.Major, other.Major), cmp.Compare(release.Minor, other.Minor),
 		cmp.Compare(release.Patch, other.Patch))
@@ -62,7 +63,8 @@ func (release Release) Compare(other Release) int {
 // Restate's repository.
 func (release Release) IsHotfix() bool { return strings.HasPrefix(release.Pre, "hotfix") }
 
-// Base returns the release that a hotfix was built on, and any other release unchanged.
+// Base returns the release that a hotfix was built on, such as 1.8.1 for 1.8.1-hotfix.3. It returns
+// any other release unchanged.
 func (release Release) Base() Release {
 	if release.IsHotfix() {
 		release.Pre = ""

@@ -21,14 +21,14 @@ func Exactly(release Release) ReleaseRange {
 	return ReleaseRange{release, release}
 }
 
-// With returns r with its lower bound at the first release that has the feature.
+// With returns a copy of r whose lower bound is the first release that has the feature.
 func (r ReleaseRange) With(feature Feature) ReleaseRange {
 	r.oldest = feature.Since()
 	return r
 }
 
-// Without returns r with its upper bound at the last release that lacks the feature, which must
-// have come with a minor release.
+// Without returns a copy of r whose upper bound is the last release that lacks the feature. The
+// feature must have been introduced by a minor release, such as 1.7.0, and not by a patch release.
 func (r ReleaseRange) Without(feature Feature) ReleaseRange {
 	since := feature.Since()
 	r.newest = Release{Major: since.Major, Minor: since.Minor - 1, Patch: math.MaxInt32}

@@ -29,18 +29,21 @@ func (scope Scope) String() string {
 	return [...]string{"node", "zone", "region"}[scope]
 }
 
-// Replication is a replication property: the number of failure domains at each scope over which the
-// copies of a record are spread. A factor of 0 leaves its scope unspecified. The zero value is
-// invalid.
+// Replication is a replication property, such as {node: 3, zone: 2}. For each scope, it holds a
+// factor: the number of different nodes, zones or regions that must store a copy of each record. A
+// factor of 0 leaves its scope unspecified. The zero value is invalid.
 type Replication struct {
 	Node, Zone, Region uint8
 }
 
-// ParseReplication reads the text form that Restate accepts: a factor alone, "3", for nodes, or
-// factors by scope, "{node: 3, zone: 2}", in any order and case, with white space between the
-// tokens inside the braces. Factors are in the range 1-255. A scope given twice keeps its last
-// factor. Each factor must fit those read before it: one for a bigger scope may not exceed one for
-// a smaller scope.
+// ParseReplication parses a replication property in the text form that Restate accepts. That is
+// either a single factor for nodes, such as "3", or a list of factors by scope, such as
+// "{node: 3, zone: 2}". Factors are in the range 1-255.
+//
+// In a list, the scopes may appear in any order and in any letter case, and white space may
+// separate the tokens. If a scope appears twice, its last factor counts. After each entry, the
+// factors read so far must be consistent: the factor of a larger scope must not exceed that of a
+// smaller scope.
 func ParseReplication(input string) (Replication, error) {
 	replication, err := parseReplication(input)
 	if err != nil {
@@ -97,9 +100,9 @@ func (replication *Replication) FactorByName(name string) *uint8 {
 	return nil
 }
 
-// Factor returns the number of domains of a scope that must hold a copy, and whether the scope is
-// constrained. The node scope always is, if any scope is: where it is not given, the factor of the
-// smallest given scope counts.
+// Factor returns the number of domains at the given scope that must hold a copy, and whether the
+// property constrains that scope at all. If the property has no node factor, the factor of the
+// smallest given scope also applies to nodes. For example, {zone: 2} implies a node factor of 2.
 func (replication Replication) Factor(scope Scope) (int, bool) {
 	node := cmp.Or(replication.Node, replication.Zone, replication.Region)
 	factor := [...]uint8{node, replication.Zone, replication.Region}[scope]
@@ -147,15 +150,16 @@ func (replication Replication) String() string {
 	return "{" + strings.Join(given, ", ") + "}"
 }
 
-// Location says where a node runs, "region.zone". Either label may be missing, but there is no zone
-// without a region. Two zones of the same name in different regions are different zones. The zero
-// value is a node without a location.
+// Location is the region and the zone in which a node runs, written as "region.zone". The zone, or
+// both labels, may be empty. Two zones of the same name in different regions are different zones.
+// The zero value stands for a node without a location.
 type Location struct {
 	Region, Zone string
 }
 
-// ParseLocation reads "region.zone", "region", "region." or nothing, as Restate does since 1.2:
-// white space around the whole is dropped, and a label holds neither a space nor a colon.
+// ParseLocation parses "region.zone", "region", "region." or the empty string, as Restate does
+// since 1.2. It ignores leading and trailing white space. A label must contain neither a space nor
+// a colon.
 func ParseLocation(input string) (Location, error) {
 	region, zone, _ := strings.Cut(strings.TrimSpace(input), ".")
 	switch {
@@ -169,8 +173,8 @@ func ParseLocation(input string) (Location, error) {
 	return Location{Region: region, Zone: zone}, nil
 }
 
-// String returns the shortest text that ParseLocation reads as this location; a node without one
-// gives "".
+// String returns the location as "region.zone" or "region", or "" for the zero value. ParseLocation
+// accepts the result.
 func (location Location) String() string {
 	if location.Zone == "" {
 		return location.Region
@@ -187,9 +191,10 @@ func (location *Location) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Domain returns the failure domain that a node at this location belongs to at a scope: its region
-// without the zone, or its zone with the region. It reports false if the location has no label
-// there, and at NodeScope, where each node is a domain of its own.
+// Domain returns the failure domain that contains this location at the given scope. For
+// RegionScope, that is a Location with only the region. For ZoneScope, it is the location itself.
+// The second result is false if the location lacks the label for that scope, and always for
+// NodeScope, where each node is a domain of its own.
 func (location Location) Domain(scope Scope) (Location, bool) {
 	switch {
 	case scope == RegionScope && location.Region != "":

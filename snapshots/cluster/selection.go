@@ -10,8 +10,8 @@ import (
 // accepts.
 const MaxNodesetSize = 128
 
-// Selection predicts the outcome when Restate selects a nodeset or replica set from some candidate
-// nodes.
+// A Selection is a prediction of what happens when Restate selects a nodeset or a replica set from
+// some candidate nodes. SelectNodeset and SelectReplicas return one.
 type Selection struct {
 	// Size is the number of selected nodes, or 0 if the selection fails.
 	Size int
@@ -32,13 +32,16 @@ type Selection struct {
 // Possible reports whether the selection succeeds.
 func (selection Selection) Possible() bool { return selection.Size > 0 }
 
-// SelectNodeset predicts Restate's selection of the nodeset for a new segment. candidates are the
-// log servers in StorageReadWrite (Restate 1.2 to 1.7 ignores roles); their classes and states are
-// not checked here. target is the configured nodeset size, or 0 for automatic.
+// SelectNodeset predicts whether Restate can select a nodeset for a new segment, and how large that
+// nodeset is. The candidates must be the log servers in the state StorageReadWrite (Restate 1.2 to
+// 1.7 ignores roles). SelectNodeset does not check their classes and states. target is the
+// configured nodeset size, or 0 for automatic.
 //
-// As in Restate, every candidate needs a location label at the largest constrained scope, and the
-// nodeset takes from each domain at that scope as many nodes as the domain may have to hold copies.
-// It does not spread the nodes over the zones of a region; see Selection.MayBeRejected.
+// As in Restate, every candidate needs a location label at the largest scope that the replication
+// property constrains. From each domain at that scope, the nodeset takes enough nodes for the most
+// copies of a record that may be placed in that domain. For example, with {node: 3, zone: 2}, it
+// takes at least two nodes from each zone that has as many. Restate does not spread the nodes over
+// the zones of a region: see Selection.MayBeRejected.
 func SelectNodeset(candidates []Member, replication Replication, target int) Selection {
 	candidates = Distinct(candidates)
 	copies := replication.Copies()
@@ -105,8 +108,9 @@ func (selection Selection) fewestZones() (zones int) {
 	return zones
 }
 
-// worstCasePicks returns, for each successive pick from the nodes of a region, whether the node is
-// the first of its zone. In the worst case, Restate uses up the largest zones first.
+// worstCasePicks models the order in which Restate picks the nodes of one region in the worst case,
+// in which it uses up the largest zones first. Element i of the result is true if pick i adds a new
+// zone to the nodeset.
 func worstCasePicks(region []Member) []bool {
 	byZone := DomainsAt(ZoneScope, region)
 	slices.SortFunc(byZone, func(a, b []Member) int { return len(b) - len(a) })
@@ -125,11 +129,12 @@ func (selection Selection) Nodeset() []Member {
 	return selection.Pick(slices.Clone(selection.candidates))
 }
 
-// Pick returns the nodeset that Restate selects if it prefers the candidates in the order of
-// ranked, sorted by node id, or nil if the selection fails. Like Restate, it picks in rounds, and
-// takes one node from every domain in each round. ranked holds distinct candidates of the
-// selection, and may omit those that would not be picked. Pick reorders ranked, and the result is a
-// prefix of it.
+// Pick returns the nodeset that Restate selects if it prefers the candidates in the given order.
+// The result is sorted by node id, and is nil if the selection fails. Like Restate, Pick works in
+// rounds, and takes one node from every domain in each round.
+//
+// The slice ranked must contain candidates of the selection, without duplicates, and may omit those
+// that would not be picked. Pick reorders that slice, and the result is a prefix of it.
 func (selection Selection) Pick(ranked []Member) (chosen []Member) {
 	domainOf := func(member Member) Location { // at NodeScope, all members share the zero Location
 		domain, _ := member.Location.Domain(selection.largestScope)
@@ -164,9 +169,12 @@ func (selection Selection) ToleratedFailures(replication Replication) int {
 }
 
 // AlwaysHasWriteQuorum reports whether every nodeset that Restate might select has a write quorum
-// among the candidates for which responds is true. False means only that this is not certain.
-// Unlike ToleratedFailures, it considers where the failures are, so it also covers the loss of a
-// whole zone. replication must be the property that was passed to SelectNodeset.
+// among its responding members. The predicate "responds" identifies the candidates that respond. A
+// result of false means only that a write quorum is not certain. The replication property must be
+// the one that was passed to SelectNodeset.
+//
+// Unlike ToleratedFailures, AlwaysHasWriteQuorum considers where the failed nodes are, so it also
+// covers the loss of a whole zone.
 func (selection Selection) AlwaysHasWriteQuorum(replication Replication, responds func(Member) bool) bool {
 	if !selection.Possible() || replication.constrainsZonesAndRegions() {
 		return false
@@ -197,17 +205,18 @@ func (selection Selection) AlwaysHasWriteQuorum(replication Replication, respond
 	return nodes >= replication.Copies() && domains >= int(max(replication.Zone, replication.Region))
 }
 
-// nodesetSize returns the nodeset size that Restate aims for if there are enough candidates:
-// target, raised to the minimum at which the replication factor tolerates node failures, and capped
-// at MaxNodesetSize.
+// nodesetSize returns the nodeset size that Restate aims for if there are enough candidates. That
+// is the configured target, but at least 2n-1 and at least n+1 for n copies, so that the nodeset
+// tolerates node failures. The result never exceeds MaxNodesetSize.
 func nodesetSize(replication Replication, target int) int {
 	copies := replication.Copies()
 	return min(max(target, 2*copies-1, copies+1), MaxNodesetSize)
 }
 
-// SelectReplicas predicts Restate's selection of a partition's replica set: one node per copy,
-// spread as replication requires. candidates are the nodes with RoleWorker in WorkerActive (Restate
-// 1.4 to 1.7). Those without a location label at a constrained scope are skipped.
+// SelectReplicas predicts whether Restate can select a replica set for a partition. A replica set
+// has one node for each copy, spread over zones and regions as the replication property requires.
+// The candidates must be the nodes with RoleWorker in the state WorkerActive (Restate 1.4 to 1.7).
+// Candidates that lack a location label at a constrained scope are skipped.
 func SelectReplicas(candidates []Member, replication Replication) Selection {
 	var selection Selection
 	var located []Member
@@ -254,11 +263,18 @@ func (replication Replication) impliedFactors() Replication {
 	return Replication{Node: max(replication.Node, zone), Zone: zone, Region: region}
 }
 
-// LowerForLogs returns the closest log replication that servers can satisfy, and false if there is
-// none. Satisfiable factors are kept. The others are lowered to tolerate the loss of one domain:
-// two of three zones, three of five nodes, and at least two. If every server has a zone, the result
-// constrains zones even if replication did not, so that the fewer copies do not share a zone.
-// The zone factor is then lowered until Restate never rejects a nodeset that it selects.
+// LowerForLogs suggests a log replication for a cluster that has too few log servers for its
+// configured one. It returns the closest property that the given servers can satisfy, and false if
+// there is none.
+//
+// Factors that the servers can satisfy are kept. The others are lowered so far that the loss of one
+// domain is tolerated, for example to two for three zones, or to three for five nodes. They stay at
+// least two unless there is only one domain.
+//
+// If the configured property counts only nodes and asks for more copies than there are servers, the
+// result also constrains zones, so that the fewer copies do not all lie in one zone. That requires
+// that every server has a zone, and that there are several zones. Finally, the zone factor is
+// lowered until Restate never rejects a nodeset that it selects (see Selection.MayBeRejected).
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, servers, MaxRecommendedCopies)
 	for SelectNodeset(servers, lowered, 0).MayBeRejected {
@@ -269,8 +285,9 @@ func LowerForLogs(replication Replication, servers []Member) (Replication, bool)
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
 
-// LowerForPartitions is like LowerForLogs for the partition replication and workers. It lowers
-// factors to two, the most that Restate recommends.
+// LowerForPartitions returns the closest partition replication that the given workers can satisfy,
+// and false if there is none. It works like LowerForLogs, but lowers an unsatisfiable factor to at
+// most two, the most that Restate recommends.
 func LowerForPartitions(replication Replication, workers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, workers, maxPartitionCopies)
 	return lowered, SelectReplicas(workers, lowered).Possible()
@@ -282,8 +299,9 @@ func MaxRecommendedCopies(available int) int { return max(min(available, 2), (av
 
 func maxPartitionCopies(have int) int { return min(have, 2) }
 
-// lowerReplication replaces each factor that exceeds the number of available domains by maxFactor
-// of that number.
+// lowerReplication returns a replication property in which each factor that the given members
+// cannot satisfy is lowered. If they span only n domains at a scope, the new factor is
+// maxFactor(n).
 func lowerReplication(replication Replication, members []Member, maxFactor func(have int) int) (lowered Replication) {
 	nodes := len(members)
 	zones, regions := len(DomainsAt(ZoneScope, members)), len(DomainsAt(RegionScope, members))

@@ -8,8 +8,8 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// Class is the status of a node id in the nodes configuration, for ids that other documents refer
-// to.
+// Class is the result of looking up a node id, such as a nodeset member, in the nodes
+// configuration.
 type Class uint8
 
 const (
@@ -25,8 +25,9 @@ const (
 	// joined after the capture or was erased. Restate treats it as a provisioning node without a
 	// location: it stays in the nodeset, but accepts no writes and never responds.
 	Unknown
-	// Unlisted is the class of an id that a list of the registered nodes lacks. Such a list, as in the
-	// SQL table nodes, shows no tombstones (Restate 1.3 to 1.8), so the node is Removed or Unknown.
+	// Unlisted is the class of an id that is missing from a list of only the registered nodes, such as
+	// the SQL table "nodes". Such a list omits tombstones (Restate 1.3 to 1.8), so the node could be
+	// either Removed or Unknown.
 	Unlisted
 )
 
@@ -50,10 +51,12 @@ func (class *Class) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// StorageState is the state of a node's log server. An unrecognized value, presumably from a newer
-// Restate, is preserved and treated as fully capable, so that no finding rests on a guess. It
-// rules out an all-clear: see snapshots.UnknownValue. "" is also unrecognized: for a missing field,
-// the parser must substitute StorageProvisioning, as Restate does.
+// StorageState is the state of a node's log server, such as "read-write".
+//
+// An unrecognized value, presumably from a newer Restate, is preserved. It is treated as a fully
+// working log server, so that no finding is based on a guess, but it keeps the capture from being
+// reported as healthy: see snapshots.UnknownValue. The empty string is unrecognized too. If the
+// field is missing, the parser must substitute StorageProvisioning, as Restate does.
 type StorageState string
 
 // The storage states of Restate 1.1 and later.
@@ -78,12 +81,12 @@ const (
 	stageRetired                       // is not expected to start again
 )
 
-// storageTraits is the meaning of one storage state.
+// storageTraits describes how a log server behaves in one storage state.
 type storageTraits struct {
 	state StorageState
 	stage stage
-	// writes is true if the node takes records of a nodeset that already names it. If writesSince
-	// is set, that holds only in the releases with that feature.
+	// writes is true if the node accepts new records for a nodeset that it already belongs to. If
+	// writesSince is set, that is true only in the releases with that feature.
 	writes      bool
 	writesSince Feature
 	// lostData is true if the node had records and no longer has them.
@@ -105,7 +108,7 @@ var storageTable = []storageTraits{
 // StorageStates are the known storage states, in the order of a node's life.
 var StorageStates = lists.Map(storageTable, func(row storageTraits) StorageState { return row.state })
 
-// unknownStorageState is the meaning of a state that storageTable lacks.
+// unknownStorageState holds the traits of any state that is not in storageTable.
 var unknownStorageState = storageTraits{writes: true}
 
 func (state StorageState) traits() *storageTraits {
@@ -124,7 +127,8 @@ func (state StorageState) Known() bool { return state.traits().stage != 0 }
 // Nodes without the log-server role have such a state too.
 func (state StorageState) IsProvisioning() bool { return state.traits().stage == stageProvisioning }
 
-// IsActive reports whether the log server is known to be selected for new nodesets.
+// IsActive reports whether Restate may select the log server for new nodesets, as in the state
+// read-write. It returns false for an unrecognized state.
 func (state StorageState) IsActive() bool { return state.traits().stage == stageActive }
 
 // IsDraining reports whether the log server serves its records, but is selected for no new nodeset.
@@ -144,25 +148,27 @@ func (state StorageState) IsOutOfService() bool { return state.AwaitsRepair() ||
 // HasLostData reports whether the log server had records and no longer has them.
 func (state StorageState) HasLostData() bool { return state.traits().lostData }
 
-// HoldsNoData reports whether a node in this state was retired in order, so that it stores no
-// records and is excluded from the effective nodeset.
+// HoldsNoData reports whether the log server was retired deliberately and not after a loss of data,
+// as in the state disabled. Restate assumes that such a node stores no records, and leaves it out
+// of quorums.
 func (state StorageState) HoldsNoData() bool { return state.IsRetired() && !state.HasLostData() }
 
 // isAuthoritative reports whether the absence of a record from a node in this state proves that it
 // was never written there. Restate's own checker also treats retired nodes as authoritative.
 func (state StorageState) isAuthoritative() bool { return !state.AwaitsRepair() }
 
-// AcceptsWrites reports whether a node in this state takes records of a nodeset that already names
-// it. Where that depends on the release, the result is true if it holds for some in the range.
+// AcceptsWrites reports whether a log server in this state accepts new records for a nodeset that
+// it already belongs to. For a read-only server, the answer depends on the Restate release, and is
+// true if any release in the given range accepts such writes.
 func (state StorageState) AcceptsWrites(release ReleaseRange) bool {
 	traits := state.traits()
 	releaseAllows := traits.writesSince == 0 || release.MayHave(traits.writesSince)
 	return traits.writes && releaseAllows
 }
 
-// CanRespond reports whether a running node in this state takes part in sealing and in finding the
-// tail. A log server refuses to start in the states disabled and data-loss (Restate 1.7), and gone
-// means that the node will not return.
+// CanRespond reports whether a log server in this state can respond to the requests that seal a
+// segment or find its tail. It cannot in the states disabled and data-loss, in which it refuses to
+// start (Restate 1.7), or in the state gone, which means that the node will not return.
 func (state StorageState) CanRespond() bool {
 	stage := state.traits().stage
 	return stage != stageBlocked && stage != stageRetired
@@ -204,7 +210,8 @@ func (state WorkerState) Known() bool { return workerTable[state] != 0 }
 // all nodes up to Restate 1.3, have such a state too.
 func (state WorkerState) IsProvisioning() bool { return workerTable[state] == stageProvisioning }
 
-// IsActive reports whether the worker is known to be given new replicas.
+// IsActive reports whether Restate may assign new replicas to the worker. It returns false for an
+// unrecognized state.
 func (state WorkerState) IsActive() bool { return workerTable[state] == stageActive }
 
 // IsDraining reports whether the worker keeps its replicas only until others have taken them over.
@@ -240,8 +247,9 @@ func (state MetadataServerState) IsVoter() bool { return metadataServerTable[sta
 // IsProvisioning reports whether the metadata server still has the state of a new registration.
 func (state MetadataServerState) IsProvisioning() bool { return state == MetadataProvisioning }
 
-// ProcessorMode is the role of a partition processor, in lower case. Restate 1.7.3 and later have
-// modes besides Leader and Follower, which are preserved.
+// ProcessorMode is the role of a partition processor (the task that runs one replica of a
+// partition), in lower case. Restate 1.7.3 and later have modes besides Leader and Follower, which
+// are preserved.
 type ProcessorMode string
 
 // The processor modes that all releases have.
@@ -290,8 +298,9 @@ const roleMetadataStore Role = "metadata-store"
 // Roles are the known roles.
 var Roles = []Role{RoleHTTPIngress, RoleAdmin, RoleWorker, RoleLogServer, RoleMetadataServer}
 
-// NeededRoles returns the roles of which a cluster needs at least one node to serve requests, with
-// every release in the range. Up to Restate 1.4, workers also run the ingress. The list omits
+// NeededRoles returns the roles that a cluster needs on at least one node in order to serve
+// requests. It lists a role only if every release in the given range needs it. For example,
+// http-ingress is not needed up to Restate 1.4, where workers also run the ingress. The list omits
 // metadata-server, because the metadata store may be external.
 func NeededRoles(release ReleaseRange, hasReplicatedLogs bool) []Role {
 	var roles []Role
@@ -305,8 +314,8 @@ func NeededRoles(release ReleaseRange, hasReplicatedLogs bool) []Role {
 	return roles
 }
 
-// Canonical returns the role as Restate 1.3 and later spell it: "metadata-store", from before,
-// becomes RoleMetadataServer.
+// Canonical returns the role as Restate 1.3 and later spell it. It converts the older name
+// "metadata-store" to RoleMetadataServer, and returns any other role unchanged.
 func (role Role) Canonical() Role {
 	if role == roleMetadataStore {
 		return RoleMetadataServer
