@@ -6,7 +6,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Finding is one diagnostic about one cause. See lint.Finding.
+// A Finding is the JSON form of a lint.Finding: one diagnostic about one cause.
 type Finding struct {
 	Rule        string        `json:"rule"`
 	Severity    lint.Severity `json:"severity"`
@@ -14,10 +14,12 @@ type Finding struct {
 	Subject     Subject       `json:"subject"`
 	Title       string        `json:"title"`
 	Why         string        `json:"why,omitempty"`
-	// Evidence begins with the value that the finding is about.
+	// Evidence lists the values in the capture that support the finding. The first is the value that
+	// the finding is about.
 	Evidence []Evidence `json:"evidence,omitempty"`
 	Affected Set        `json:"affected,omitzero"`
-	// CausedBy has the fingerprints of other findings, and Steps has ids of Capture.Plan.
+	// CausedBy lists the fingerprints of the findings that explain this one. Steps lists the ids of
+	// the steps in Content.Plan that resolve it.
 	CausedBy   []string     `json:"caused_by,omitempty"`
 	Steps      []int        `json:"steps,omitempty"`
 	Suppressed *Suppression `json:"suppressed,omitempty"`
@@ -33,7 +35,8 @@ type UpgradeFinding struct {
 	Missing string `json:"missing,omitempty"`
 }
 
-// A Change is a finding that differs between two states. See statediff.FindingChange.
+// A Change describes a finding that differs between two states of a cluster, such as a golden file
+// and a new capture. See statediff.FindingChange.
 type Change struct {
 	Kind        string        `json:"kind"`
 	Rule        string        `json:"rule"`
@@ -41,9 +44,10 @@ type Change struct {
 	Severity    lint.Severity `json:"severity"`
 	// Title is empty for a finding that is known only from a golden file.
 	Title string `json:"title,omitempty"`
-	// Affected holds only the elements that changed in this way.
+	// Affected holds only those segments, logs or partitions of the finding to which Kind applies.
 	Affected Set `json:"affected,omitzero"`
-	// Doubt says why the finding is undecided or superseded. See statediff.Doubt.
+	// Doubt is the reason why the later capture cannot show whether the finding still exists, or "".
+	// See statediff.Doubt for the values.
 	Doubt string `json:"doubt,omitempty"`
 	// IDRegisteredAgain is true if the finding is undecided because its node's id is in use again.
 	IDRegisteredAgain bool `json:"id_registered_again,omitempty"`
@@ -93,7 +97,8 @@ type Set struct {
 	Ranges []Range   `json:"ranges"`
 }
 
-// A Range has the elements from First to Last, inclusive. Log is nil unless they are segments.
+// A Range is a run of segments, logs or partitions with the ids from First to Last, inclusive. For
+// segments, Log is the log that they belong to. Otherwise it is nil.
 type Range struct {
 	Log        *cluster.LogID `json:"log,omitempty"`
 	First      uint32         `json:"first"`
@@ -103,7 +108,7 @@ type Range struct {
 	IsTrimmed  bool           `json:"trimmed,omitempty"`
 }
 
-// A Suppression is the reason why a finding or a range does not count. See lint.Suppression.
+// A Suppression records why a finding or a range is suppressed. See lint.Suppression.
 type Suppression struct {
 	By      lint.SuppressionSource `json:"by"`
 	Reason  string                 `json:"reason"`

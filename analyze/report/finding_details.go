@@ -13,7 +13,8 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// addFullFindings adds each finding that the list does not have yet, with all its details.
+// addFullFindings adds the findings of the given problems with all their details, followed by the
+// suppressed findings. A finding that is an effect of several problems is added only once.
 func (p *ProblemList) addFullFindings(problems []ListedProblem, suppressed []*lint.Finding) {
 	findings := slices.Clone(suppressed)
 	for _, problem := range problems {
@@ -59,8 +60,8 @@ func FormatPos(at *text.Position) string {
 	return at.File.String()
 }
 
-// addExcerpt adds the source line of a finding with a caret under its position. gutter is the width
-// of the line number column.
+// addExcerpt adds the source line of a finding, with a caret under its position. The argument
+// gutter is the width of the column for the line number.
 func addExcerpt(p *page.Page, f *lint.Finding, line text.Line, gutter int) {
 	text, caret := CutExcerpt(line)
 	if strings.Trim(text, "[]{}, ") == "" { // a line with only brackets is not worth showing
@@ -76,8 +77,8 @@ func addExcerpt(p *page.Page, f *lint.Finding, line text.Line, gutter int) {
 	p.AddIndented(gutter+1, bar, page.PadRight("", caret+1), page.SeverityStyles[f.Severity].Span(mark)).NoWrap = true
 }
 
-// addFinding adds f with all its details. It refers to the numbered steps of f, which the page has
-// in its plan.
+// addFinding adds f with all its details. For the steps of f that are in the numbered plan, it
+// prints only their numbers. It prints the other steps in full.
 func (p *ProblemList) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	p.AddBlankLine()
 	p.AddHeading(3, page.SeverityStyles[f.Severity].Span(f.Severity.String()+"["+f.Rule+"]"),
@@ -115,7 +116,8 @@ func (p *ProblemList) addFinding(f *lint.Finding, lines map[text.Position]text.L
 	}
 }
 
-// describeEvidence returns e with its position. A nodeset is described like its row.
+// describeEvidence formats e with its position. Evidence with a nodeset takes the form "loglet 0_8
+// [N1, N4 (removed)] at FILE:LINE:COLUMN", like the rows that addRow prints.
 func (p *ProblemList) describeEvidence(e lint.Evidence) string {
 	position := p.formatPos(&e.Pos)
 	if e.Nodeset == nil {
@@ -133,7 +135,8 @@ func formatSuppression(s *lint.Suppression) string {
 	return "by " + string(s.By) + ": " + s.Reason + wording.Parenthesize(terms)
 }
 
-// MaxRangeLinesShown limits the lines of ranges among the details of a finding.
+// MaxRangeLinesShown limits the lines that list the affected segments, logs or partitions in the
+// details of a finding.
 const MaxRangeLinesShown = 12
 
 // FindingDetails returns the non-empty details of a finding as (label, text) pairs, in display
@@ -150,7 +153,9 @@ func FindingDetails(f *lint.Finding) [][2]string {
 	return list
 }
 
-// detailsWithoutSteps is like FindingDetails. describe returns the text for one item of evidence.
+// detailsWithoutSteps returns the details of a finding as (label, text) pairs, like FindingDetails,
+// but leaves out the remediation steps. It calls the function describe to format each item of
+// evidence.
 func detailsWithoutSteps(f *lint.Finding, describe func(lint.Evidence) string) (list [][2]string) {
 	add := func(name, text string) {
 		if text != "" {
@@ -182,15 +187,15 @@ func detailsWithoutSteps(f *lint.Finding, describe func(lint.Evidence) string) (
 	return list
 }
 
-// Widths of a source excerpt in terminal columns: in total, and from the caret to the end. They fit
-// a terminal of 100 columns.
+// The maximum widths of a source excerpt, in terminal columns: of the whole excerpt, and of the
+// part from the caret to the end. They are chosen to fit a terminal of 100 columns.
 const (
 	excerptWidth           = 93
 	excerptWidthAfterCaret = 30
 )
 
-// CutExcerpt sanitizes a source line and truncates it around its position. caret is the zero-based
-// display column of that position in text.
+// CutExcerpt returns a printable excerpt of a source line: it sanitizes the line, and truncates it
+// around line.Pos. caret is the display column of that position in the excerpt, counted from 0.
 func CutExcerpt(line text.Line) (text string, caret int) {
 	printable := func(part []byte) string { return escape.Sanitize(strings.ReplaceAll(string(part), "\t", " ")) }
 	at := min(max(line.Pos.Column-line.StartColumn, 0), int64(len(line.Text)))
@@ -207,7 +212,8 @@ func CutExcerpt(line text.Line) (text string, caret int) {
 		}
 		left = "… " + left
 	}
-	// the halves were sanitized separately, but form a workflow command together
+	// The two halves were sanitized separately, but together they could form a workflow command, which
+	// a CI runner would execute.
 	if escape.HasWorkflowCommand(left + right) {
 		return "", 0
 	}
@@ -223,8 +229,8 @@ func EffectLines(problem *analyze.Problem) (lines []string) {
 	return lines
 }
 
-// DescribeEvidence returns e in words, such as "log 0, segment 2: nodeset [N1, N4 (removed)]". space
-// separates a member from its state.
+// DescribeEvidence formats e as text, such as "log 0, segment 2: nodeset [N1, N4 (removed)]". The
+// argument space is the separator between a member and its state, such as " " or page.HardSpace.
 func DescribeEvidence(e lint.Evidence, space string) string {
 	nodeset := ""
 	if e.Nodeset != nil {

@@ -17,21 +17,23 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// AddInventory adds the line of FormatInventory, and the notice of a newer release.
+// AddInventory adds a line with the cluster's name, releases and size (see FormatInventory). If the
+// cluster runs a release that restate-lint does not know yet, it adds a notice about that too.
 func AddInventory(p *page.Page, clusterName text.Untrusted, counts *analyze.Inventory, damaged ...documents.Kind) {
 	p.AddLine(FormatInventory(clusterName, counts, damaged...))
 	AddNewerRelease(p, counts)
 }
 
-// AddNewerRelease adds the result of NewerReleaseNotice, if the capture comes from such a release.
+// AddNewerRelease adds a notice if the cluster runs a Restate release that is newer than every
+// release that restate-lint knows. Otherwise it adds nothing.
 func AddNewerRelease(p *page.Page, counts *analyze.Inventory) {
 	if !counts.NewerRelease.IsZero() {
 		p.AddLine(NewerReleaseNotice(counts.NewerRelease))
 	}
 }
 
-// NewerReleaseNotice returns the sentence with which every command states that release is newer
-// than all known ones.
+// NewerReleaseNotice returns the sentence that every command prints if the given Restate release is
+// newer than every release that restate-lint knows.
 func NewerReleaseNotice(release cluster.Release) string {
 	return fmt.Sprintf("Restate %v is newer than any release that this restate-lint knows (up to %v).",
 		release, cluster.NewestKnownRelease())
@@ -40,15 +42,17 @@ func NewerReleaseNotice(release cluster.Release) string {
 // maxNodeNamesShown limits the legend of node names.
 const maxNodeNamesShown = 12
 
-// AddLegend adds the result of Legend, unless it is empty.
+// AddLegend adds a line that maps node ids to node names (see Legend), unless there are no names to
+// show.
 func AddLegend(p *page.Page, names []analyze.NodeName, involved []cluster.NodeID) {
 	if line := Legend(p.Options, names, involved); line != "" {
 		p.AddLine(line)
 	}
 }
 
-// Legend returns a line such as "Node names: N1=restate-0, N2=restate-1", or "" without names. If
-// there are too many names, it has only those of the involved nodes.
+// Legend returns a line such as "Node names: N1=restate-0, N2=restate-1", or "" if there are no
+// names to show. If there are more than maxNodeNamesShown names, it lists only those of the given
+// involved nodes, unless t.ShowAll is set.
 func Legend(t page.Options, names []analyze.NodeName, involved []cluster.NodeID) string {
 	var entries []string
 	for _, n := range names {
@@ -84,8 +88,10 @@ func InvolvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
 	return lists.SortedUnion(nodes)
 }
 
-// FormatInventory returns the cluster's name, releases and size. The counts that come from the
-// damaged documents are lower bounds.
+// FormatInventory returns a line with the cluster's name, its Restate releases, and its numbers of
+// nodes, logs and partitions. The variadic argument lists the kinds of documents that are damaged.
+// A count of nodes or logs from such a document is printed as a lower bound, as in
+// "at least 3 nodes".
 func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, damaged ...documents.Kind) string {
 	var releases []any
 	for _, release := range counts.Releases {
@@ -113,7 +119,8 @@ func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, dama
 		wording.If(counts.Partitions >= 0, wording.Count(counts.Partitions, "partition"))))
 }
 
-// UnreadableKinds returns the kinds of document in s of which damage may hide whole entries.
+// UnreadableKinds returns the kinds of the documents in s that are so damaged that whole entries,
+// such as nodes or logs, may be missing. Pass the result to FormatInventory.
 func UnreadableKinds(s *snapshots.Snapshot) (kinds []documents.Kind) {
 	for _, gap := range s.Gaps {
 		if gap.IsUnreadable() && (!s.IsFullyCaptured(gap.Kind) || s.IsFromCache(gap.Kind)) {
@@ -178,8 +185,9 @@ func IsExpectedGap(gap analyze.ListedGap) bool {
 // requiredKinds are the metadata documents that every cluster has.
 var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 
-// IsUnreadable reports whether gap is a document that could not be read, or a required document
-// that is null.
+// IsUnreadable reports whether the gap stands for input that was supplied but is unusable: a
+// document that could not be read, or an export that returned null for a document that every
+// cluster has.
 func IsUnreadable(gap analyze.ListedGap) bool {
 	switch {
 	case gap.IsUnreadable():
@@ -190,7 +198,8 @@ func IsUnreadable(gap analyze.ListedGap) bool {
 	return !gap.Null || slices.Contains(requiredKinds, documents.Kind(gap.Kind))
 }
 
-// AddUndecidedParts adds a line for each section of an answer that could not be computed.
+// AddUndecidedParts adds a line for each section of a command's output that could not be computed,
+// with the reason.
 func AddUndecidedParts(p *page.Page, parts []analyze.UndecidedPart) {
 	for i, u := range parts {
 		if i == 0 {

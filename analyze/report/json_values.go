@@ -23,8 +23,9 @@ func NewIdentity(r *analyze.Result) Identity {
 	}
 }
 
-// NewContent converts the findings and the gaps of r, and shares slices with r. steps are the
-// numbered steps of the plan, if there is one.
+// NewContent returns the JSON form of the findings, gaps and unchecked rules of r. The result
+// shares slices with r. The given steps are the numbered steps of the remediation plan (see
+// NewPlan), or nil if there is no plan.
 func NewContent(r *analyze.Result, steps []Step) Content {
 	c := Content{
 		Documents: analyze.OrEmpty(r.Documents),
@@ -51,7 +52,8 @@ func NewContent(r *analyze.Result, steps []Step) Content {
 	return c
 }
 
-// NewFinding converts f, whose steps have the given ids.
+// NewFinding returns the JSON form of f. The argument steps holds the ids that the steps of f have
+// in the plan (see StepIndex.IDOf).
 func NewFinding(f *lint.Finding, steps []int) Finding {
 	converted := Finding{
 		Rule:        f.Rule,
@@ -82,7 +84,8 @@ func NewFinding(f *lint.Finding, steps []int) Finding {
 	return converted
 }
 
-// NewSet converts set. The empty set gives the zero value, which JSON omits.
+// NewSet returns the JSON form of a set. For an empty set it returns the zero value, which is
+// omitted from the JSON output.
 func NewSet(set lint.Set) Set {
 	if set.IsZero() {
 		return Set{}
@@ -96,9 +99,9 @@ func NewSet(set lint.Set) Set {
 	})}
 }
 
-// NewStep converts s, without its stage.
+// NewStep returns the JSON form of s. It leaves Stage empty, for the caller to set.
 func NewStep(s actions.Step) Step {
-	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they only fill in the wording
+	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they serve only to word the step
 	var checks []string
 	for _, check := range s.Checks {
 		checks = append(checks, string(check))
@@ -123,7 +126,8 @@ func NewStep(s actions.Step) Step {
 	}
 }
 
-// NewPlan returns the numbered steps of a plan.
+// NewPlan returns the JSON form of the numbered steps of a plan. The steps of the first list get
+// the stage Repair, and those of the second the stage Later.
 func NewPlan(repairs, later []actions.Step) []Step {
 	steps := lists.Map(slices.Concat(repairs, later), NewStep)
 	for i := range steps {
@@ -135,14 +139,17 @@ func NewPlan(repairs, later []actions.Step) []Step {
 	return steps
 }
 
-// A StepIndex extends the numbered steps of a plan with those that only findings list.
+// A StepIndex assigns ids to remediation steps, so that the findings in a JSON report can refer to
+// them. Initialize Steps with the numbered steps of the plan. IDOf appends the steps that belong
+// only to a finding, and have no number in the plan.
 type StepIndex struct {
 	Steps []Step
-	// separate has the ids of the added steps by their content.
+	// separate maps the content of each appended step to its id, so that equal steps share one id.
 	separate map[string]int
 }
 
-// IDOf returns the id of a step of a finding, and adds the step if it is new.
+// IDOf returns the id of a finding's step. For a step in the plan, that is its number. Any other
+// step is appended to index.Steps with the stage Separate, unless an equal step is already there.
 func (index *StepIndex) IDOf(s actions.Step) int {
 	if s.Number > 0 {
 		return s.Number

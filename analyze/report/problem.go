@@ -28,8 +28,8 @@ type ProblemList struct {
 	*page.Page
 	// OmitsSteps lists the problems without any steps.
 	OmitsSteps bool
-	// CaptureDir is the directory of the capture as it opens from the working directory, with
-	// forward slashes. It precedes the files in the positions of problems, and may be empty.
+	// CaptureDir is the path of the capture's directory, valid from the working directory and with
+	// forward slashes. It is put in front of the file name in each position, and may be empty.
 	CaptureDir string
 
 	listedNodesets NodesetLister
@@ -40,17 +40,19 @@ type ProblemList struct {
 	indent int
 }
 
-// A ListedProblem is a problem with the letter by which a plan refers to it, or "". A state of the
-// cluster that no finding reports has only a Title.
+// A ListedProblem is a problem with its letter, such as "A", by which the remediation plan refers
+// to it. Letter may be "". A ListedProblem can also stand for a state of the cluster that no
+// finding reports. Its Problem then has a Title, but no findings.
 type ListedProblem struct {
 	*analyze.Problem
 	Letter string
 }
 
-// StateLabel takes the place of the severity for a ListedProblem without findings.
+// StateLabel is printed instead of a severity for a ListedProblem that has no findings.
 const StateLabel = "state"
 
-// AddProblems adds the problems without letters, followed by the suppressed findings.
+// AddProblems adds a short entry for each problem, followed by one for each suppressed finding.
+// Unlike AddFindings, it does not label the problems with letters.
 func (p *ProblemList) AddProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
 	unlettered := func(problem *analyze.Problem) ListedProblem { return ListedProblem{Problem: problem} }
 	p.addProblems(lists.Map(problems, unlettered), suppressed)
@@ -101,7 +103,7 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 		p.addDetail("Found:", first.Observed)
 	}
 	hasNodesets := p.addNodesets(p.indent, problem.Causes)
-	// A file without a line helps only where the reader has to edit it.
+	// A position without a line number is worth printing only if the reader has to edit that file.
 	isFileToEdit := first.Subject.IsSetting() && !first.ShowObserved
 	isWorthOpening := first.Pos.Line > 1 || isFileToEdit // FormatPos omits line 1
 	if !hasNodesets && first.Pos.File != "" && isWorthOpening {
@@ -116,7 +118,9 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 	}
 }
 
-// addEffects adds the effects of problem, and refers to the earlier problems that share some.
+// addEffects adds a line for each group of effects of the problem. It does not repeat the effects
+// that were listed under an earlier problem. If that problem has a letter, it refers to the letter
+// instead.
 func (p *ProblemList) addEffects(problem ListedProblem) {
 	if p.listedEffects == nil {
 		p.listedEffects = make(map[string]string)
@@ -153,8 +157,9 @@ func (p *ProblemList) formatPos(at *text.Position) string {
 	return FormatPosIn(p.Options, p.CaptureDir, at)
 }
 
-// FormatPosIn is like FormatPos, and begins with dir, the directory of the capture, if options
-// allow that. dir is as in analyze.Result.Dir.
+// FormatPosIn formats a position like FormatPos, but puts the capture's directory dir (see
+// analyze.Location.Dir) in front of the file name, so that the reader can open the file. It leaves
+// out a directory that lies outside the working directory, unless options.IsReadLocally is set.
 func FormatPosIn(options page.Options, dir string, at *text.Position) string {
 	return FormatPos(new(PosIn(options, dir, *at)))
 }
@@ -172,7 +177,8 @@ func PosIn(options page.Options, dir string, at text.Position) text.Position {
 	return at
 }
 
-// OwnSteps returns the steps that are printed with problem, because the plan does not have them.
+// OwnSteps returns the remediation steps of the problem's first cause that are not part of the
+// numbered plan. A report prints them directly below the problem.
 func OwnSteps(problem *analyze.Problem) []actions.Step {
 	if len(problem.Causes) == 0 {
 		return nil
@@ -184,8 +190,9 @@ func unnumbered(steps []actions.Step) []actions.Step {
 	return lists.Filter(steps, func(step actions.Step) bool { return step.Number == 0 })
 }
 
-// addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
-// earlier problem that has the same commands.
+// addOwnSteps adds the steps of a problem that are not part of the numbered plan (see OwnSteps). If
+// the same steps, including a command, were printed for an earlier problem, it refers to those
+// instead.
 func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
 	own := OwnSteps(problem)
 	if len(own) == 0 {

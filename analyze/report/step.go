@@ -30,14 +30,14 @@ type Step struct {
 	Problems []actions.ProblemID `json:"problems,omitempty"`
 }
 
-// A Stage says when a step is due.
+// A Stage is the part of a plan that a step belongs to. It tells the operator when the step is due.
 type Stage string
 
 // The stages, in the order in which a plan lists them.
 const (
 	Repair Stage = "repair" // for outages and errors
 	Later  Stage = "later"  // for warnings, after the repair
-	// Separate steps are no part of the sequence. They belong to the findings that refer to them:
-	// notes, suppressed findings, and those that can be resolved at any time.
+	// Separate steps are not part of the plan's sequence. They belong only to the findings that refer
+	// to them: notes, suppressed findings, and findings that can be resolved at any time.
 	Separate Stage = "separate"
 )

@@ -21,7 +21,7 @@ type Tally struct {
 	Remarks  []analyze.ConfigNotice
 
 	problemsBySeverity [lint.Error + 1]int
-	partlySuppressed   int // findings
+	partlySuppressed   int // the number of partly suppressed findings
 	rulesByState       map[analyze.RuleState]int
 	hasUnreadable      bool // some document could not be read, or some nodeset was not checked
 }
@@ -48,8 +48,10 @@ func (t *Tally) Add(r *analyze.Result) {
 	t.hasUnreadable = t.hasUnreadable || r.Coverage.Unchecked != nil || slices.ContainsFunc(r.Gaps, IsUnreadable)
 }
 
-// FormatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (2 not
-// shown)". Problems below the severity show count as not shown.
+// FormatFindings returns the numbers of problems by severity, such as
+// "1 error, 2 notes (2 not shown)". Like the verdict, it counts problems and not individual
+// findings. The argument is the lowest severity that the report prints, and less severe problems
+// are counted as not shown.
 func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
 	counts := t.problemsBySeverity
 	hidden := 0

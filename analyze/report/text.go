@@ -11,12 +11,13 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// PlanPointer stands for the plan in an answer to another question.
+// PlanPointer tells the user how to get the remediation plan. Commands other than check print it
+// instead of the plan itself.
 var PlanPointer = page.Join(
 	"For the remediation, run ", page.Code.Span("restate-lint check --steps"), " on the capture.")
 
-// VisibleProblems returns the problems of r of at least MinSeverity, without their effects below
-// MinSeverity.
+// VisibleProblems returns the problems of r whose severity is at least t.MinSeverity. The results
+// are copies, from which the effects below that severity are removed.
 func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Problem) {
 	for _, p := range r.Problems {
 		if p.Severity >= t.MinSeverity {
@@ -26,7 +27,8 @@ func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Pro
 	return problems
 }
 
-// WithVisibleEffects returns a copy of problem without its effects below MinSeverity.
+// WithVisibleEffects returns a copy of the problem without the effects whose severity is below
+// options.MinSeverity.
 func WithVisibleEffects(options page.Options, problem *analyze.Problem) *analyze.Problem {
 	shown := *problem
 	shown.Effects = lists.Filter(problem.Effects, func(g analyze.Group) bool {
@@ -35,8 +37,9 @@ func WithVisibleEffects(options page.Options, problem *analyze.Problem) *analyze
 	return &shown
 }
 
-// VisibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
-// at least MinSeverity. It returns nil unless ShowSuppressed is set.
+// VisibleSuppressed returns the suppressed findings that a report should print, including the
+// suppressed parts of partly suppressed findings. It omits those below t.MinSeverity, and returns
+// nil unless t.ShowSuppressed is set.
 func VisibleSuppressed(t page.Options, findings []lint.Finding) (list []*lint.Finding) {
 	if !t.ShowSuppressed {
 		return nil
@@ -49,8 +52,9 @@ func VisibleSuppressed(t page.Options, findings []lint.Finding) (list []*lint.Fi
 	return list
 }
 
-// suppressedPart returns f if it is suppressed, a finding without details for its suppressed ranges
-// if it has some, and otherwise nil.
+// suppressedPart returns the part of f that is suppressed, or nil if there is none. If all of f is
+// suppressed, that is f itself. If only some ranges are, it is a new finding that affects only
+// those ranges, and has a title but no details.
 func suppressedPart(f *lint.Finding) *lint.Finding {
 	if f.Suppressed != nil {
 		return f
@@ -69,8 +73,9 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 	return bare.Part(suppressed)
 }
 
-// AddFindings adds problems, followed by the suppressed findings. With ShowAll, it adds each of
-// their findings in full.
+// AddFindings adds the given problems, followed by the suppressed findings. It normally adds a
+// short entry for each problem. If p.ShowAll is set, it adds every finding with all its details
+// instead.
 func (p *ProblemList) AddFindings(problems []ListedProblem, suppressed []*lint.Finding) {
 	if p.ShowAll {
 		p.addFullFindings(problems, suppressed)
@@ -117,8 +122,9 @@ func UndecidedByReason(r *analyze.Result) [][]analyze.RuleResult {
 	return lists.GroupBy(undecided, func(o analyze.RuleResult) string { return o.Reason })
 }
 
-// AddUndecidedReasons adds a line for each group of UndecidedByReason. It names the rules only if
-// ShowAll or ShowAllMissingDocuments is set.
+// AddUndecidedReasons adds a line for each reason, other than a missing document, for which rules
+// are undecided. The line gives the number of those rules, or their ids if p.ShowAll or
+// p.ShowAllMissingDocuments is set.
 func AddUndecidedReasons(p *page.Page, r *analyze.Result) {
 	for _, group := range UndecidedByReason(r) {
 		rules := wording.Count(len(group), "rule")
@@ -129,14 +135,17 @@ func AddUndecidedReasons(p *page.Page, r *analyze.Result) {
 	}
 }
 
-// MeanwhileLabel introduces what must not be done until a repair is complete.
+// MeanwhileLabel is the label of the lines that tell the operator what not to do until a repair is
+// complete.
 const MeanwhileLabel = "Meanwhile:"
 
-// ProhibitionPointer replaces the block "Meanwhile" in output that users see many times while they
-// maintain fixtures. It is followed by a line with the command "check --steps" for the capture.
+// ProhibitionPointer is a short substitute for the "Meanwhile:" block (see AddMeanwhile). It is for
+// output that users see many times while they maintain test fixtures. The caller follows it with a
+// line that gives the command "check --steps" for the capture.
 const ProhibitionPointer = "Before you change the cluster, see the repair and what not to do:"
 
-// AddMeanwhile adds the sentences that say what must not be done, unless there are none.
+// AddMeanwhile adds the given sentences, which tell the operator what not to do, in red after the
+// label "Meanwhile:". It adds nothing if the text is empty.
 func AddMeanwhile(p *page.Page, sentences string) {
 	if sentences != "" {
 		p.AddLabelled(0, page.Bold.Span(MeanwhileLabel), page.Red.Span(sentences)).IsProhibition = true
