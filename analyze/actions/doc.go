@@ -1,6 +1,7 @@
-// Package actions declares what an operator can be asked to do: the Action that a fault or a rule
-// calls for, its Kind, and the Step that a plan makes of it. All are plain values. Package
-// planner has the catalog, which defines each kind, and puts the actions in order.
+// Package actions declares the types that describe what an operator is asked to do. A fault or a
+// rule calls for an Action, which has a Kind. A remediation plan turns each Action into a Step,
+// with complete instructions. All these types are plain values. The logic is in package planner,
+// whose catalog defines the wording of each Kind, and which puts the actions in order.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package actions

@@ -8,11 +8,12 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// An Instruction is one item of a list within a step: a check, or a part of a restart.
+// An Instruction is one item in a list within a Step: either a check among its Preconditions, or
+// one part of the restart procedure in its Round.
 type Instruction struct {
 	// Text says what to do or to check.
 	Text message.Message
-	// Command is the shell command for that, or nil. It never changes the cluster.
+	// Command is the shell command that goes with Text, or nil. It never changes the cluster.
 	Command message.Message
 	// Outcome says how to act on the result, such as "If not, stop here." It may be nil.
 	Outcome message.Message
@@ -46,9 +47,10 @@ func (list Instructions) CommandLine() string {
 	return strings.Join(commands, "; ")
 }
 
-// A Round is what the operator does for one node after the other. The zero value is empty.
+// A Round is a procedure that the operator repeats for several nodes, one node at a time, as in a
+// rolling restart. The zero value means that there is no such procedure.
 type Round struct {
-	// Title names the nodes, and ends with a colon.
+	// Title introduces the items. It lists the nodes, and ends with a colon.
 	Title message.Message
 	Items Instructions
 }
