@@ -1,4 +1,5 @@
-// Package outcome defines what becomes of an input: it passes, it fails, or it is not checked.
+// Package outcome defines the result of a command for one input, such as a capture: the input
+// passes, fails, or is not checked.
 //
 // Each command decides one Outcome for each input. The exit code and all output formats are derived
 // from that value, so that they cannot disagree.

@@ -27,7 +27,8 @@ type Cause string
 const (
 	// Crashed means that a rule or the program panicked.
 	Crashed Cause = "crashed"
-	// InvalidRules means that a Go program selected no rule, or an invalid one. No command does that.
+	// InvalidRules means that a program that uses the Go API selected no rule, or an invalid one. The
+	// commands of restate-lint never do that.
 	InvalidRules Cause = "invalid-rules"
 	// Unreadable means that input was supplied, but could not be read or understood.
 	Unreadable Cause = "unreadable"
