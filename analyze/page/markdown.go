@@ -86,8 +86,9 @@ func markdownInline(w RichText, emphasisDelimiter string) (line string) {
 	return strings.TrimSpace(line)
 }
 
-// markdownProse is like escapeMarkdown, but keeps what the program has put between backticks as
-// code. Captured text has no backticks, because text.Untrusted escapes them.
+// markdownProse escapes a line of text for Markdown, like escapeMarkdown, but renders the parts
+// between backticks as code. Only restate-lint's own wording can contain backticks, because
+// text.Untrusted escapes those in captured text.
 func markdownProse(text string) (line string) {
 	parts := strings.Split(strings.TrimSpace(text), "`")
 	if len(parts)%2 == 0 || strings.Contains(text, "``") {
@@ -97,7 +98,7 @@ func markdownProse(text string) (line string) {
 		switch {
 		case i%2 == 0:
 			line += strings.Replace(part, strings.TrimSpace(part), escapeMarkdown(part), 1)
-		case strings.TrimSpace(part) == "": // without it, its neighbours could join into a link
+		case strings.TrimSpace(part) == "": // if an empty span were dropped, the text around it could form a link
 			return escapeMarkdown(text)
 		default:
 			line += markdownCode(part)
@@ -106,7 +107,8 @@ func markdownProse(text string) (line string) {
 	return line
 }
 
-// markdownTable renders a table without its last column if that is empty, even in head.
+// markdownTable renders a table in Markdown. It drops the last column if that column is empty in
+// the header and in all rows.
 func markdownTable(head []string, rows [][]string) (lines []string) {
 	all, width := append([][]string{head}, rows...), len(head)
 	if width > 1 && lists.All(all, func(cells []string) bool { return cells[width-1] == "" }) {
@@ -122,8 +124,8 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 	return slices.Insert(lines, 1, strings.Repeat("|---", width)+"|")
 }
 
-// markdownPlan renders each goal as a bold line above its steps, and each branch as a block quote.
-// isNested is true if the plan continues a list item.
+// markdownPlan renders a remediation plan in Markdown. Each goal becomes a bold line above its
+// steps, and each branch a block quote. isNested is true if the plan is part of a list item.
 func markdownPlan(plan Plan, isNested bool) (lines []string) {
 	for _, part := range plan {
 		body := markdownGoals(part)
@@ -139,13 +141,14 @@ func markdownPlan(plan Plan, isNested bool) (lines []string) {
 		}
 		lines = append(lines, body...)
 	}
-	if isNested || len(lines) == 0 { // only a list that begins with 1 can interrupt a paragraph
+	if isNested || len(lines) == 0 { // keep the empty line: only a list that begins with 1 can interrupt a paragraph
 		return lines
 	}
 	return lines[1:]
 }
 
-// markdownGoals renders the goals and the remark of part, with an empty line before each paragraph.
+// markdownGoals renders the goals of a plan part with their steps, followed by part.Remark. An
+// empty line precedes each paragraph.
 func markdownGoals(part PlanPart) (lines []string) {
 	for _, goal := range part.Goals {
 		if goal.Title != "" {
@@ -162,9 +165,10 @@ func markdownGoals(part PlanPart) (lines []string) {
 	return lines
 }
 
-// markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
-// for each part. The precondition precedes the instruction, and the warning the command.
-// instructionLabel may be empty.
+// markdownStep renders a remediation step as a list item, with a paragraph for each part of the
+// step. The preconditions come before the instruction, and the warning before the command. The
+// argument mark is the list marker, such as "1. ". instructionLabel is put before the instruction,
+// and may be empty.
 func markdownStep(mark, instructionLabel string, source actions.Step) (lines []string) {
 	step := source.Text()
 	step.Do = wording.JoinNonEmpty(" ", instructionLabel, step.Do)
@@ -196,7 +200,8 @@ func markdownStep(mark, instructionLabel string, source actions.Step) (lines []s
 	return lines
 }
 
-// markdownInstructions renders a list in which each item starts with mark.
+// markdownInstructions renders instructions as a Markdown list. The argument mark is the marker of
+// each item, such as "- ".
 func markdownInstructions(mark string, list actions.Instructions) (lines []string) {
 	for _, item := range list {
 		var rest []string

@@ -25,16 +25,18 @@ type Options struct {
 	// ShowAllMissingDocuments names every missing document, including the optional ones that are
 	// normally not mentioned for a healthy cluster.
 	ShowAllMissingDocuments bool
-	// MultipleCaptures prints a table with a row for each capture. ShowAll adds their reports, and
-	// ShowSteps those that have a problem.
+	// MultipleCaptures prints a summary table with one row for each capture, and normally leaves out
+	// the reports on those captures. If ShowAll is set too, all reports are printed as well. If
+	// ShowSteps is set, the reports of the captures that have a problem are printed.
 	MultipleCaptures bool
 	ShowSteps        bool
-	// StepsCommand is the command line that prints the same report with its plan. Unless it is
-	// empty, the report on an export may replace a plan that is not urgent by a summary and this
-	// command.
+	// StepsCommand is the command line that prints the same report with its full remediation plan. If
+	// it is set, the report on an export may leave out a plan that is not urgent, and print a summary
+	// and this command instead.
 	StepsCommand string
-	// IsReadLocally is set for output that is read where the command ran, and not posted elsewhere.
-	// Its positions open from the working directory, even if they lie outside of it.
+	// IsReadLocally is set for output that is read on the machine where the command ran, and not
+	// posted elsewhere. Positions then include the path of the capture's directory even if it lies
+	// outside the working directory, so that the reader can open the files.
 	IsReadLocally bool
 	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int
@@ -64,7 +66,7 @@ const (
 	ItemBlock      BlockKind = "item"      // a list item; uses Body and an optional Label
 	TableBlock     BlockKind = "table"     // uses Header and Rows
 	StatusBlock    BlockKind = "facts"     // uses StatusRows
-	StepsBlock     BlockKind = "steps"     // advice without a fork; uses Steps and InstructionLabel
+	StepsBlock     BlockKind = "steps"     // steps without branches; uses Steps and InstructionLabel
 	PlanBlock      BlockKind = "plan"      // uses Plan
 	EventsBlock    BlockKind = "events"    // uses Events
 )
@@ -92,11 +94,12 @@ type Block struct {
 	Indent, LabelWidth int
 	// NoWrap keeps a body that exceeds the terminal width on one line.
 	NoWrap bool
-	// CellStyles is nil, or has the colour on a terminal for each cell of Rows.
+	// CellStyles holds the terminal style of each cell in Rows. It may be nil.
 	CellStyles [][]Style
 	// WrapsLastColumn is set for a table whose last column has prose, which a terminal may wrap.
 	WrapsLastColumn bool
-	// IsProse is like WrapsLastColumn, but the table is wrapped like a paragraph, also in a file.
+	// IsProse is set for a table whose last column is wrapped like a paragraph. Unlike with
+	// WrapsLastColumn, that happens even if the output is not a terminal.
 	IsProse bool
 }
 
@@ -151,7 +154,8 @@ type EventList interface {
 // An EventRow is the text of one event.
 type EventRow struct {
 	Time string
-	// Title states the event. Description is the same without Names, the nodes that it is about.
+	// Title describes the event in full. Names lists the nodes that the event is about, and
+	// Description is the title without those names.
 	Title, Description string
 	Names              []string
 	// Effect is the consequence of the event, or "".
@@ -273,8 +277,9 @@ func (p *Page) Headlines() (lines []string) {
 	return lines
 }
 
-// CountShown returns how many entries of a list of total entries are printed before a line that
-// counts the rest. That is at most limit, except that the line never stands for a single entry.
+// CountShown returns how many entries to print of a list with total entries, if a line such as
+// "… and 5 more" replaces the rest. The result is normally at most limit. If only one entry would
+// be left out, the result includes that entry too.
 func CountShown(total, limit int) int {
 	if total <= limit+1 {
 		return total
@@ -282,8 +287,9 @@ func CountShown(total, limit int) int {
 	return limit
 }
 
-// TruncateList returns the first entries of list, as many as CountShown allows, and an entry that
-// counts the rest. It returns list unchanged if it fits or ShowAll is set.
+// TruncateList shortens a list to its first limit entries, followed by an entry such as
+// "… and 5 more". It returns the list unchanged if o.ShowAll is set, or if at most one entry would
+// be left out.
 func (o Options) TruncateList(list []string, limit int) []string {
 	if CountShown(len(list), limit) == len(list) || o.ShowAll {
 		return list

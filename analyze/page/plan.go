@@ -8,25 +8,28 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// A Plan is a list of steps as it is printed: those before a fork, its two branches, and the steps
-// that both end with. A plan without a fork has one part.
+// A Plan is a remediation plan, arranged for printing. Most plans have a single part. A plan that
+// forks into two alternatives (see actions.Branch) has a part for the steps before the fork, one
+// for each branch, and one for the steps that follow both branches.
 type Plan []PlanPart
 
-// A PlanPart holds consecutive steps of one branch, or of none.
+// A PlanPart holds consecutive steps of a plan that belong to the same branch, or to no branch.
 type PlanPart struct {
 	Branch actions.Branch
-	// Precondition, unless it is empty, precedes the first branch, and applies to both.
+	// Precondition holds the checks that both branches begin with. It is set only in the part of the
+	// first branch, and is printed before that branch. It may be empty.
 	Precondition Precondition
-	// Choice introduces a branch: "EITHER, if the old disk of N1 still exists:". It is empty for
-	// steps that apply in any case.
+	// Choice is the heading of a branch, such as "EITHER, if the old disk of N1 still exists:". It is
+	// empty for steps outside the branches.
 	Choice string
 	Goals  []PlanGoal
-	// Remark names the problems that the steps leave. It may be empty.
+	// Remark is printed after the steps, and lists the problems that they do not resolve. It may be
+	// empty.
 	Remark string
 }
 
-// A Precondition holds checks as they are printed, before the steps that depend on them. It is
-// empty if Checks is.
+// A Precondition is a labelled list of checks, which is printed before the steps that depend on
+// them. Nothing is printed if Checks is empty.
 type Precondition struct {
 	Label  string
 	Checks actions.Instructions
@@ -36,9 +39,12 @@ func preconditionOf(step actions.Step) Precondition {
 	return Precondition{step.PreconditionLabel(), step.Preconditions}
 }
 
-// splitSharedPrecondition returns the precondition with which both branches begin, and a copy of
-// steps without it. If there is none, it returns an empty one and steps. A later precondition stays
-// with its step, because the steps before it may affect the result.
+// splitSharedPrecondition extracts the precondition of the first steps of the two branches, if it
+// is the same for both, so that it can be printed once. It returns that precondition, and a copy of
+// the steps without it. Otherwise it returns an empty Precondition and the unchanged steps.
+//
+// The precondition of a later step is never extracted, because the steps before it may affect the
+// result of its checks.
 func splitSharedPrecondition(steps []actions.Step) (Precondition, []actions.Step) {
 	kept := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Branch == actions.DiskKept })
 	lost := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Branch == actions.DiskLost })
@@ -57,14 +63,16 @@ func splitSharedPrecondition(steps []actions.Step) (Precondition, []actions.Step
 	return shared, steps
 }
 
-// A PlanGoal holds at least one step. Title may be empty.
+// A PlanGoal is a group of one or more consecutive steps that are printed under a common heading.
+// The heading, Title, may be empty.
 type PlanGoal struct {
 	Title string
 	Steps []actions.Step
 }
 
-// NewPlan arranges steps by their branches and goals. titleOf returns the title for consecutive
-// steps with the same Goal. If it is nil, the plan shows no goals.
+// NewPlan arranges steps for printing, grouped by their branches and goals. It calls titleOf to get
+// the heading for each run of consecutive steps with the same Goal. If titleOf is nil, the plan has
+// no such headings.
 func NewPlan(steps []actions.Step, titleOf func([]actions.Step) string) (plan Plan) {
 	has := func(branch actions.Branch) bool {
 		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Branch == branch })
@@ -105,7 +113,9 @@ func (p *Page) AddPlan(plan Plan) {
 	}
 }
 
-// AddPlanSection adds a section with plan, unless it is empty. A single goal joins the title.
+// AddPlanSection adds a section with the given title that contains the plan. It adds nothing if the
+// plan is empty. If the plan has only one goal, the heading of that goal is appended to the
+// section's title instead of getting a line of its own.
 func (p *Page) AddPlanSection(title string, plan Plan) {
 	if len(plan) == 0 {
 		return
@@ -119,7 +129,8 @@ func (p *Page) AddPlanSection(title string, plan Plan) {
 	p.AddPlan(plan)
 }
 
-// AddStepsSection adds a section with numbered steps and without goals, unless steps is empty.
+// AddStepsSection adds a section with the given title that lists the numbered steps, without
+// headings for their goals. It adds nothing if there are no steps.
 func (p *Page) AddStepsSection(title string, steps []actions.Step) {
 	p.AddPlanSection(title, NewPlan(steps, nil))
 }

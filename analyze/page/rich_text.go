@@ -44,11 +44,13 @@ type Span struct {
 // Span returns text in this style.
 func (s Style) Span(text string) Span { return Span{Text: text, Style: s} }
 
-// Prose is text of the program itself, with commands between backticks. It must contain no input,
-// because input may not add markup to a page.
+// Prose is text that was written by the authors of restate-lint, in which backticks mark commands.
+// It must never contain text from a capture or other input, because input must not be able to add
+// markup to a page.
 type Prose string
 
-// Spans returns text in this style, with its commands as code. A terminal keeps the backticks.
+// Spans converts the given prose to rich text in the style s. The parts between backticks become
+// code spans in Markdown, and keep their backticks in terminal output.
 func (s Style) Spans(text Prose) (spans RichText) {
 	for i, part := range strings.Split(string(text), "`") {
 		if i%2 == 0 {

@@ -57,7 +57,8 @@ func (w *terminalWriter) writeBlock(b *Block) {
 	}
 }
 
-// colourizeCells returns the rows of a table in the styles of their cells.
+// colourizeCells returns a copy of table.Rows in which each cell is coloured according to
+// table.CellStyles.
 func (w *terminalWriter) colourizeCells(table *Block) [][]string {
 	rows := slices.Clone(table.Rows)
 	for i, styles := range table.CellStyles {
@@ -178,7 +179,7 @@ func (w *terminalWriter) writeStatusRows(list []StatusRow) {
 
 // writePlan writes the steps of plan below their goals, and each branch as an indented block.
 func (w *terminalWriter) writePlan(prefix string, plan Plan) {
-	// writeTitle returns the prefix of the lines that stand below title.
+	// writeTitle writes a title, unless it is empty, and returns the prefix for the lines below it.
 	writeTitle := func(prefix string, style Style, title string) string {
 		if title == "" {
 			return prefix
@@ -222,7 +223,8 @@ func (w *terminalWriter) writePrecondition(prefix string, precondition Precondit
 	}
 }
 
-// writeInstruction writes an item of a list. prefix ends with the mark of the item.
+// writeInstruction writes one instruction as a list item. The given prefix must end with the item's
+// marker, such as "- ".
 func (w *terminalWriter) writeInstruction(prefix string, item actions.Instruction) {
 	if item.Command == nil {
 		w.writeWrapped(prefix, item.Text.Append(item.Outcome).String())
@@ -235,8 +237,9 @@ func (w *terminalWriter) writeInstruction(prefix string, item actions.Instructio
 	}
 }
 
-// writeCommand writes prefix and a shell command. On a terminal, a command that does not fit gets
-// continuation lines. Otherwise it stays on one line, so that tools like grep find all of it.
+// writeCommand writes the given prefix and a shell command. If the output is a terminal and the
+// command is too long, it may be split into continuation lines (see continueCommand). In other
+// output it stays on one line, so that tools like grep find all of it.
 func (w *terminalWriter) writeCommand(prefix, command string) {
 	lines := []string{command}
 	if w.Width > 0 {
@@ -248,8 +251,9 @@ func (w *terminalWriter) writeCommand(prefix, command string) {
 	}
 }
 
-// writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
-// The warning precedes every command. The caller writes the precondition.
+// writeStep writes a remediation step, with a label such as "Run:" before each part.
+// instructionLabel is the label of the instruction, and may be empty. The warning is written before
+// any command. writeStep does not write the step's preconditions: the caller must do that.
 func (w *terminalWriter) writeStep(prefix, instructionLabel string, source actions.Step) {
 	step := source.Text()
 	// nextLine returns the start of the next line. Only the first line has the step's number.
@@ -284,11 +288,13 @@ func (w *terminalWriter) writeStep(prefix, instructionLabel string, source actio
 	}
 }
 
-// Maximum widths in the columns of timeline events: of one name, of several, and of the padded
-// text.
+// The maximum widths in a table of timeline events: of the column of names if it holds one name, of
+// that column if it holds several, and of the padded column of text.
 const maxEventNameWidth, maxEventNamesWidth, maxEventTextWidth = 28, 16, 40
 
-// columns returns the subject and the text of an event. Names that do not fit go behind the text.
+// columns returns the two cells of an event's row: the names of its nodes, and its description. If
+// the names are too wide for their column, that cell holds a count such as "5 nodes", and the names
+// are appended to the description.
 func (e EventRow) columns() (name, text string) {
 	name = strings.Join(e.Names, ", ")
 	limit := maxEventNameWidth
