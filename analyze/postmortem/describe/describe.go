@@ -19,7 +19,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// ErrUnreadable means that a log or loglet was not found in a capture with unreadable input.
+// ErrUnreadable means that the requested log or loglet was not found, possibly because a part of
+// the capture could not be read.
 var ErrUnreadable = errors.New("the input could not be read")
 
 // HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
@@ -28,8 +29,9 @@ func (d *Description) HashSources() error {
 	return (&analyze.Result{Documents: d.Documents, Snapshot: d.snapshot.Snapshot}).HashSources()
 }
 
-// Capture returns the parts of the capture that options selects. version is that of
-// restate-lint. If pasted output shows a single loglet, that loglet stands in for the list of logs.
+// Capture returns a description of those parts of the capture that the options select. version is
+// the version of restate-lint, for the header. If the list of logs is selected, but the capture
+// contains only pasted output about a single loglet, Capture describes that loglet instead.
 //
 // If the requested log or loglet is not in the capture, Capture returns an error along with the
 // description built so far. The error wraps ErrUnreadable if unreadable input may be the reason.
@@ -116,7 +118,9 @@ func (d *describer) addOverview(description *Description, options Options) {
 	}
 }
 
-// logNotFoundError is like notFoundError, and lists the loglets of the log that pasted output shows.
+// logNotFoundError returns the error for a requested log that is not in the log metadata. If pasted
+// output contains loglets of that log, the error suggests describing those. Otherwise it is the
+// error from notFoundError.
 func logNotFoundError(capture *evidence.Capture, id cluster.LogID) error {
 	var loglets []cluster.LogletID
 	for _, loglet := range capture.PastedLoglets() {

@@ -209,7 +209,9 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 	}
 }
 
-// findWriters sets the fields of q that say which members a write needs.
+// findWriters sets q.writers, q.indispensable and q.copies, which describe the members that a write
+// needs. It takes the writers from q.Observed if that is set, and otherwise selects them with the
+// predicate "accepts".
 func (q *Quorum) findWriters(
 	checker *cluster.Checker, placement *snapshots.Placement, accepts func(cluster.Member) bool,
 ) {
