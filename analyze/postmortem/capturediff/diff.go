@@ -22,8 +22,9 @@ type Diff struct {
 	BeforeCapturedAt time.Time      `json:"before_captured_at,omitzero"`
 	Before           *health.Status `json:"-"`
 	After            *health.Status `json:"-"`
-	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
-	// They forbid nothing: Difference.Prohibition has what the later one forbids.
+	// BeforeVerdict and AfterVerdict are the verdicts on the two captures, for human-readable output.
+	// Their prohibitions (what the operator must not do) are removed. The prohibition of the later
+	// capture is in Difference.Prohibition instead.
 	BeforeVerdict diagnosis.Verdict `json:"-"`
 	AfterVerdict  diagnosis.Verdict `json:"-"`
 	// Services are the services registered in the later capture.
