@@ -2,7 +2,8 @@
 // and after a repair. The health assessment, the what-if analysis and the planners all query this
 // one model.
 //
-// Read evidence_new.go first. The prefixes of the files are the stages, in this order:
+// Read evidence_new.go first. The package works in four stages, and the files of each stage share a
+// prefix:
 //
 //  1. evidence*: [NewEvidence] collects the observations of a capture in a [ClusterEvidence], which
 //     has the state of each node, link, log and partition.

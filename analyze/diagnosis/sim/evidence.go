@@ -38,8 +38,9 @@ type ClusterEvidence struct {
 	// MigratingMetadata is true if all nodes run in metadata migration mode, in which they have
 	// only the roles admin and metadata-server.
 	MigratingMetadata bool
-	// AwaitingLogs are the partitions of a new cluster whose logs have not been created yet, in
-	// ascending order. It is nil if any missing log may have existed before.
+	// AwaitingLogs lists the partitions of a new cluster whose logs have not been created yet, in
+	// ascending order. It is nil if any of the missing logs may have existed earlier, and so may have
+	// been lost.
 	AwaitingLogs []cluster.PartitionID
 
 	indexByID    cluster.IDMap[cluster.NodeID, int] // index into NodeStates, plus one
@@ -86,12 +87,14 @@ type Node struct {
 	// FailureReason is why the node did not respond. It is empty if the node responded or the
 	// reason is not known.
 	FailureReason evidence.FailureReason
-	// RestartsOften is true if the generations of the node suggest that it exits soon after each
-	// start. Planned restarts can look the same, so no scenario depends on it.
+	// RestartsOften is true if the node's generation numbers suggest a crash loop, in which it exits
+	// soon after each start. Planned restarts can look the same, so this field does not affect any
+	// Scenario.
 	RestartsOften bool
 	// AcceptsRecords is true if the node's log server can store records.
 	AcceptsRecords bool
-	// Syncing is true if a progress sample shows records that the log server has yet to store.
+	// Syncing is true if a progress sample in the capture shows records that the node's log server has
+	// not stored yet.
 	Syncing bool
 	// Stalled is true if the log server has not stored a record 3 s after accepting it.
 	Stalled bool
@@ -115,7 +118,8 @@ type Node struct {
 	Flaky bool
 	// UnreachableFromClient is true if restatectl could not reach the node although it is running.
 	UnreachableFromClient bool
-	// ClientHasNoRoute is true if that failure is a matter of the capturing machine, and not a fault.
+	// ClientHasNoRoute is true if the node is UnreachableFromClient only because the machine that took
+	// the capture has no route to it. That is not a fault of the cluster.
 	ClientHasNoRoute bool
 	// HasWrongAddress is true if the node does not listen at the address that it advertises. See
 	// evidence.Capture.HasWrongGuess.
@@ -133,14 +137,15 @@ type Node struct {
 	// RefusedAsShutDown is true if some peer refuses the node as shut down or removed. Unless
 	// GenerationReused is true as well, the node may have shut down during the capture.
 	RefusedAsShutDown bool
-	// AwaitsStore is true if the node was shut down, and its next process has not joined the
-	// cluster because it cannot read the metadata store.
+	// AwaitsStore is true if the node was shut down and started again, and its new process has not
+	// joined the cluster because it cannot read the metadata store.
 	AwaitsStore bool
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.
 	AddressHeldByUnjoinedServer bool
-	// AddressHeldByOtherCluster is true if the node is dead for its peers, while a server of another
-	// cluster responds at its address. That server may be the node itself, after an empty start.
+	// AddressHeldByOtherCluster is true if the node's peers consider it dead, while a server of
+	// another cluster responds at its address. That server may be the node itself, after a start with
+	// an empty disk.
 	AddressHeldByOtherCluster bool
 	// Restarted is true if the node's generation rose during the capture.
 	Restarted bool
@@ -225,7 +230,8 @@ func (e *ClusterEvidence) NodesWhere(match func(*Node) bool) (ids []cluster.Node
 	return ids
 }
 
-// IsKnownToRun reports whether node id is registered, and its process is known to run.
+// IsKnownToRun reports whether the node with the given id is registered, and its process is known
+// to be running.
 func (e *ClusterEvidence) IsKnownToRun(id cluster.NodeID) bool {
 	node := e.Node(id)
 	return node != nil && node.Running == Yes
@@ -282,8 +288,9 @@ type nodesetQuorum struct {
 	needsNewNodeset bool
 }
 
-// HasKnownQuorums reports whether placement is not nil, and its replication property and the states
-// of all members could be read.
+// HasKnownQuorums reports whether the quorums of a segment with the given placement can be
+// computed. That requires that its replication property and the states of all its members could be
+// read. It returns false if placement is nil.
 func HasKnownQuorums(placement *snapshots.Placement) bool {
 	return placement != nil && placement.Replication.Copies() > 0 && placement.MemberCounts.Undetermined == 0
 }
@@ -347,5 +354,6 @@ func (e *ClusterEvidence) mayLackRows(table documents.Kind, id cluster.NodeID) b
 // ReportedLoglets reports whether the table loglet_workers has any row of node id.
 func (e *ClusterEvidence) ReportedLoglets(id cluster.NodeID) bool { return e.reported.loglets[id] }
 
-// ReportedSettings reports whether the table config has any row of node id.
+// ReportedSettings reports whether the given node reported its settings, that is, whether it has
+// any row in the SQL table "config".
 func (e *ClusterEvidence) ReportedSettings(id cluster.NodeID) bool { return e.reported.settings[id] }

@@ -166,22 +166,24 @@ func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets []
 	return sets
 }
 
-// isOutOfClientsReach reports whether the failed connections of restatectl to a running node are a
-// matter of the capturing machine, which has no route to it. Otherwise they show a fault of the
-// node or of its address.
+// isOutOfClientsReach reports whether restatectl failed to connect to a running node only because
+// the machine that took the capture has no route to that node. If it returns false, the failure
+// indicates a fault of the node or of its address.
 func (e *ClusterEvidence) isOutOfClientsReach(node *Node, signals nodeSignals) bool {
 	record := e.Capture.Record
 	isRefused := node.FailureReason == evidence.ConnectionRefused
 	switch {
 	case node.Flaky, node.HasWrongAddress, e.Capture.RespondedAtOwnAddress(node.ID):
 		return false
-	case len(e.NodeStates) == 1: // no peer vouches for the address
-		// A loopback address can also be a forwarded port, from which the host is out of reach.
+	case len(e.NodeStates) == 1: // there is no peer to confirm that the address works
+		// A loopback address does not prove that restatectl ran on the node's host. It can also be a
+		// forwarded port on a machine that has no route to that host.
 		isRefusedOnOwnHost := record.UsesLoopback() && isRefused
 		return !record.UsesSocket() && !isRefusedOnOwnHost
 	case signals.responded:
 		return true
 	}
-	// Only gossip shows the node, and that lags behind a process that has exited or hangs.
+	// The only sign of life is gossip, which still reports a process as alive for a while after it has
+	// exited or begun to hang.
 	return node.FailureReason.IsConnectFailure() && !isRefused
 }

@@ -7,22 +7,24 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// MetadataAddresses is what a capture shows about the setting metadata-client.addresses of one node.
-// The zero value stands for a setting that was not captured.
+// MetadataAddresses describes which metadata servers one node can find through its setting
+// metadata-client.addresses. The zero value stands for a setting that was not captured.
 //
-// Measured with Restate 1.7.12 and 1.8.1: a node follows the members of the store while it runs, but
-// uses only this list when it starts without a metadata server of its own, or without its data.
+// Measured with Restate 1.7.12 and 1.8.1: a running node keeps track of the members of the metadata
+// store by itself. However, it relies on this list alone when it starts without a metadata server
+// of its own, or without its data.
 type MetadataAddresses struct {
-	// Servers are the registered nodes with the metadata-server role that the list names by their
-	// advertised addresses, in ascending order.
+	// Servers are the registered nodes with the metadata-server role whose advertised addresses are in
+	// the list, in ascending order.
 	Servers []cluster.NodeID
-	// isExplained is true if no address in the list can lead to any other server.
+	// isExplained is true if every address in the list is accounted for, so that none can lead to a
+	// metadata server outside Servers.
 	isExplained bool
 }
 
-// LeadToServerWithout reports whether the addresses lead to a metadata server that is not among
-// excluded. The answer is Unknown if that depends on a load balancer, on a DNS name, or on a setting
-// that was not captured.
+// LeadToServerWithout reports whether the addresses lead to at least one metadata server other than
+// the excluded nodes. The answer is Unknown if that depends on a load balancer, on a DNS name, or
+// on a setting that was not captured.
 func (a MetadataAddresses) LeadToServerWithout(excluded ...cluster.NodeID) Tristate {
 	switch {
 	case !lists.IsSubset(a.Servers, excluded):
@@ -33,11 +35,14 @@ func (a MetadataAddresses) LeadToServerWithout(excluded ...cluster.NodeID) Trist
 	return Unknown
 }
 
-// MetadataAddresses returns the addresses of the registered nodes that reported their settings. It
-// returns nil for an external store, whose endpoints the setting lists instead.
+// MetadataAddresses evaluates the setting metadata-client.addresses of each registered node that
+// reported it. It returns nil if the metadata store is external, because the setting then lists the
+// endpoints of that store.
 //
-// A tombstone has no address, so each is assumed to explain one address that matches no node. That
-// holds only in a list that also names a registered node, because any other may be a load balancer.
+// The address of a removed node is not recorded. So for each removed node, one address that matches
+// no registered node is assumed to have belonged to it. This assumption is made only for a list
+// that also contains the address of a registered node, because any other list may point to a load
+// balancer.
 func (e *ClusterEvidence) MetadataAddresses() map[cluster.NodeID]MetadataAddresses {
 	settings := e.Capture.Live.SettingsOf(evidence.SettingMetadataAddresses)
 	if len(settings) == 0 || e.Capture.MetadataStore.IsExternal {
@@ -60,7 +65,9 @@ func (e *ClusterEvidence) MetadataAddresses() map[cluster.NodeID]MetadataAddress
 	return byNode
 }
 
-// matchAddresses compares a list of addresses with those that the registered nodes advertise.
+// matchAddresses compares one node's list of metadata addresses with the addresses that the
+// registered nodes advertise, which are the keys of nodesAt. tombstones is the number of removed
+// nodes.
 func matchAddresses(list []string, nodesAt map[hostAndPort][]*snapshots.Node, tombstones int) MetadataAddresses {
 	var servers []cluster.NodeID
 	seen, unmatched := make(map[hostAndPort]bool), 0

@@ -53,10 +53,12 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	return inferred
 }
 
-// reporters are the nodes that have rows in the results of the live queries, by table.
+// reporters records which nodes have rows in each of three SQL tables of the live state: those of
+// the partition processors, of the loglets, and of the settings.
 type reporters struct{ processors, loglets, settings map[cluster.NodeID]bool }
 
-// findReporters returns the nodes that have rows in live, which may be nil.
+// findReporters returns the nodes that have rows in the tables of the given live state, which may
+// be nil.
 func findReporters(live *evidence.LiveState) reporters {
 	if live == nil {
 		return reporters{}
@@ -102,17 +104,21 @@ func (e *ClusterEvidence) inferLogsAndPartitions() {
 	e.doubtSealedSegments()
 }
 
-// A voterSet has the nodes that count toward the quorum of the metadata store.
+// A voterSet lists the voters: the nodes that count toward the quorum of the metadata store.
 type voterSet struct {
 	members []cluster.NodeID
-	// possible are the other nodes that may count. At most maxPossible of them do.
+	// possible lists further nodes that may or may not be voters. At most maxPossible of them are.
 	possible    []cluster.NodeID
 	maxPossible int
 }
 
-// findVoters decides which of nodes count toward the metadata quorum. The list of the metadata
-// servers is exact, and can include removed nodes. Without it, the state member proves a vote only
-// together with the role: see snapshots.Node.IsMetadataMember.
+// findVoters determines which nodes count toward the metadata quorum. If the capture contains the
+// list of members that the metadata servers report, that list is exact, and can include removed
+// nodes.
+//
+// Otherwise findVoters uses the given nodes configuration. There, a node in the metadata server
+// state "member" is certain to be a voter only if it also has the metadata-server role: see
+// snapshots.Node.IsMetadataMember.
 func findVoters(capture *evidence.Capture, nodes *snapshots.NodesConfiguration) (voters voterSet) {
 	listed := capture.Observations.MetadataMembers()
 	if len(listed) > 0 && !capture.MetadataStore.IsExternal {
@@ -125,7 +131,7 @@ func findVoters(capture *evidence.Capture, nodes *snapshots.NodesConfiguration) 
 			voters.possible = append(voters.possible, node.ID)
 		}
 	}
-	if len(voters.members) == 0 { // a replicated store has some members
+	if len(voters.members) == 0 { // a replicated store must have members, so the possible voters are taken as certain
 		return voterSet{members: voters.possible}
 	}
 	voters.maxPossible = len(voters.possible)
@@ -238,9 +244,9 @@ type nodeSignals struct {
 	failureReason evidence.FailureReason
 }
 
-// collectObservations sorts the observations of the capture by node and by link. It skips the
-// responses from the address of a replaced node, which describe another server, and the requests
-// that got no TLS connection.
+// collectObservations groups the observations of the capture by node and by link. It skips the
+// responses from the address of a replaced node, because they come from another server. It also
+// skips the requests that failed to establish a TLS connection.
 func (e *ClusterEvidence) collectObservations() *observed {
 	collected := newObserved(len(e.NodeStates))
 	isReplaced := func(i int) bool { return i >= 0 && e.NodeStates[i].replaced }
@@ -335,8 +341,8 @@ func (e *ClusterEvidence) adoptObservations() {
 	}
 }
 
-// hasOwnRows reports whether node id contributed rows to the processor, loglet or settings tables.
-// Only a node itself produces these rows, so they prove that it responded.
+// hasOwnRows reports whether the given node contributed rows to the processor, loglet or settings
+// tables. Only the node itself produces these rows, so they prove that it responded.
 func (e *ClusterEvidence) hasOwnRows(id cluster.NodeID) bool {
 	return e.reported.processors[id] || e.reported.loglets[id] || e.reported.settings[id]
 }

@@ -105,8 +105,9 @@ func (e *ClusterEvidence) newPartitionState(id cluster.PartitionID, log *logStat
 	return state
 }
 
-// updateLeaderlessState updates the state of partition id, of which no processor reported that it
-// leads. The partition may await a leader, be stalled, or be led by a node that was not queried.
+// updateLeaderlessState completes the state of a partition for which no replica reported itself as
+// the leader. It decides whether the partition is waiting for a leader, is stalled, or is led by a
+// node that was not queried.
 func (e *ClusterEvidence) updateLeaderlessState(state *PartitionState, id cluster.PartitionID, log *logState) {
 	elected, hasStoppedLeading := e.lastElectedLeader(id)
 	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
@@ -130,8 +131,9 @@ func (e *ClusterEvidence) updateLeaderlessState(state *PartitionState, id cluste
 	}
 }
 
-// lastElectedLeader returns the leader that the epoch metadata of partition id names, or NoNode,
-// and whether that node has restarted or lost its replica since its election.
+// lastElectedLeader returns the leader that is recorded in the epoch metadata of the given
+// partition, or NoNode. hasStoppedLeading is true if that node has restarted or lost its replica
+// since its election.
 func (e *ClusterEvidence) lastElectedLeader(id cluster.PartitionID) (leader cluster.NodeID, hasStoppedLeading bool) {
 	epoch := e.Capture.Epoch(id)
 	if epoch == nil || epoch.Leader == nil {
@@ -340,12 +342,14 @@ func timeSincePlacement(capture *evidence.Capture, id cluster.PartitionID, node 
 	return max(capture.Live.Time.Sub(placedAt), time.Nanosecond)
 }
 
-// ElectionOrder returns the current replica set of partition id, sorted so that Restate elects the
-// first member that is alive and active. The order is meaningless unless ShowsElectionOrder is true.
+// ElectionOrder returns the current replica set of the given partition, in the order in which
+// Restate prefers the members as leader. Restate elects the first of them that is alive and active.
+// The order is meaningless unless ShowsElectionOrder is true.
 //
-// The cluster controller prefers the members that match the affinity, and then the last one in the
-// replica set. Lag plays no part. Measured with Restate 1.7.12: it elected a follower that was
-// 15,000 records behind, although another was up to date, and the partition was down for 51 s.
+// The cluster controller prefers the members that match the partition's leader affinity and, among
+// equals, the one that comes last in the replica set. It ignores how far a replica lags. Measured
+// with Restate 1.7.12: it elected a follower that was 15,000 records behind, although another was
+// up to date, and the partition was down for 51 s.
 func (e *ClusterEvidence) ElectionOrder(id cluster.PartitionID) []cluster.NodeID {
 	order := slices.Clone(e.PartitionState(id).Replicas)
 	slices.Reverse(order)
@@ -359,22 +363,24 @@ func (e *ClusterEvidence) ElectionOrder(id cluster.PartitionID) []cluster.NodeID
 	return append(preferred, slices.DeleteFunc(order, isPreferred)...)
 }
 
-// ShowsElectionOrder reports whether the capture shows in which order Restate elects the replicas of
-// partition id. That takes the stored epoch metadata, no pending replica set that could replace the
-// current one, and a release whose order was measured.
+// ShowsElectionOrder reports whether the result of ElectionOrder is reliable for the given
+// partition. That requires the partition's epoch metadata from the metadata store, no pending
+// replica set that could replace the current one, and a Restate release whose order of election was
+// measured.
 func (e *ClusterEvidence) ShowsElectionOrder(id cluster.PartitionID) bool {
 	epoch := e.Capture.Epoch(id)
 	isStored := epoch != nil && epoch.Document.Kind == documents.EpochMetadata && epoch.Document.Complete
 	return isStored && epoch.Next == nil && e.release.Has(cluster.LastReplicaLeads)
 }
 
-// leaderReturnTime is how long after the start of a node its partitions may still be returning to
-// it. Measured with Restate 1.7.12 and 1.8.1 under traffic: they returned after 10 to 35 s.
+// leaderReturnTime is how long after a node's start the leadership of its partitions may still be
+// moving back to it. Measured with Restate 1.7.12 and 1.8.1 under traffic: that took 10 to 35 s.
 const leaderReturnTime = time.Minute
 
-// IsSettling reports whether a start or an election during the capture explains why partition id
-// did not respond. It is false if something shows that waiting will not help: a crash loop, a logged
-// error, or a replica that cannot catch up.
+// IsSettling reports whether the given partition may have failed to respond only because a node was
+// starting, or a leader was being elected, when the capture was taken. It returns false if there is
+// evidence that waiting will not help: a crash loop, a logged error, or a replica that cannot catch
+// up.
 func (e *ClusterEvidence) IsSettling(id cluster.PartitionID) bool {
 	processors := e.Capture.Live.ProcessorsOf(id)
 	nodes := e.nodesServing(id)
@@ -395,8 +401,8 @@ func (e *ClusterEvidence) IsSettling(id cluster.PartitionID) bool {
 	})
 }
 
-// nodesServing returns the registered nodes that have or are getting a replica of partition id, and
-// the members of the open segment of its log.
+// nodesServing returns the registered nodes on which the given partition depends: those that have
+// or are getting one of its replicas, and the nodeset members of the open segment of its log.
 func (e *ClusterEvidence) nodesServing(id cluster.PartitionID) []*Node {
 	ids := slices.Clone(e.PartitionState(id).reportingNodes)
 	if epoch := e.Capture.Epoch(id); epoch != nil {

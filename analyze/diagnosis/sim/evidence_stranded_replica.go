@@ -51,9 +51,10 @@ func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *Str
 	return nil
 }
 
-// AwaitsMissingRecords reports whether a replica that is catching up needs records from members
-// that are down or lack their copies: it is stranded without them, or the records ahead of it are
-// on no other member. Its server log then shows no error, and a newer snapshot does not move it.
+// AwaitsMissingRecords reports whether a replica that is catching up needs records from log servers
+// that are down or have lost their copies. Either the replica is already stuck for that reason (see
+// StrandedReplica), or records that it has yet to read exist on no other member. In both cases its
+// server log shows no error, and a newer snapshot does not make it advance.
 func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStatus) bool {
 	if stranded := e.PartitionState(processor.Partition).StrandedOn(processor.Node.ID); stranded != nil {
 		return len(stranded.Absent) > 0
@@ -72,9 +73,10 @@ func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStat
 	return len(absent) > 0
 }
 
-// AwaitsNewChain reports whether a replica that is catching up is in a segment that the stored
-// chain no longer has, but that the nodes still have in memory. Seconds later, it loads a snapshot
-// instead.
+// AwaitsNewChain reports whether a replica that is catching up is waiting for the nodes to load
+// newer log metadata. Its next record is in a segment that has been removed from the stored log
+// metadata, but that the nodes still have in their cached copy. Seconds later, the replica loads a
+// snapshot instead of reading that segment.
 func (e *ClusterEvidence) AwaitsNewChain(processor *evidence.ProcessorStatus) bool {
 	log := e.Durability.Partition(processor.Partition).Log
 	if log == nil || log.Head() == nil || !isFollowerBehind(processor) || processor.BrokenReason != "" {

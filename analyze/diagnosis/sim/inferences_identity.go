@@ -60,9 +60,10 @@ func (e *ClusterEvidence) markRestartedNodes() {
 	}
 }
 
-// concernsPreviousProcess reports whether a request failed only because its target was restarting,
-// or because it met the end of a process whose successor is starting. Such a failure says nothing
-// about the link. The target must be registered.
+// concernsPreviousProcess reports whether a failed request is explained by a restart of its target:
+// the node restarted during the capture, or the request hit a process that was exiting and whose
+// successor is starting. Such a failure is no evidence of a broken link. The target must be a
+// registered node.
 func (e *ClusterEvidence) concernsPreviousProcess(observation *evidence.Observation) bool {
 	node := e.Node(observation.Target.ID)
 	switch observation.Reason {
@@ -74,16 +75,17 @@ func (e *ClusterEvidence) concernsPreviousProcess(observation *evidence.Observat
 	return node.Restarted
 }
 
-// isDeadInOwnView reports whether the server at the address of node id considers that node dead.
+// isDeadInOwnView reports whether the server that responds at the given node's address considers
+// that very node dead, as a process does right after its start.
 func (e *ClusterEvidence) isDeadInOwnView(id cluster.NodeID) bool {
 	return slices.ContainsFunc(e.Capture.Observations.ForTarget(id), func(o evidence.Observation) bool {
 		return o.FromOwnAddress && o.State == evidence.Dead
 	})
 }
 
-// isNewProcessDeadInOwnView reports whether isDeadInOwnView holds for the current generation of
-// node, and the capture has a further sign of a start: the server responded that it is not ready,
-// or a peer still knows only the previous process.
+// isNewProcessDeadInOwnView reports whether the node has evidently just started. That requires that
+// its current generation considers itself dead (see isDeadInOwnView), and a second sign of a start:
+// the server responded that it is not ready, or a peer still knows only the previous process.
 func (e *ClusterEvidence) isNewProcessDeadInOwnView(node *Node) bool {
 	observations := e.Capture.Observations.ForTarget(node.ID)
 	isCurrentOwnView := func(o evidence.Observation) bool {
@@ -96,10 +98,13 @@ func (e *ClusterEvidence) isNewProcessDeadInOwnView(node *Node) bool {
 	return slices.ContainsFunc(observations, isCurrentOwnView) && slices.ContainsFunc(observations, showsStart)
 }
 
-// markJustStartedNodes marks as starting the nodes that consider themselves dead. Seen with Restate
-// 1.7.12 and 1.8.1, one second after a start; a node with clock skew considers itself alive. It
-// skips the replaced nodes. The address of a node that a peer cannot connect to may lead elsewhere,
-// so such a node needs a further sign of its start, which must explain those failures.
+// markJustStartedNodes marks the nodes that consider themselves dead as starting. That was seen
+// with Restate 1.7.12 and 1.8.1 one second after a start. A node with clock skew, in contrast,
+// considers itself alive.
+//
+// Replaced nodes are skipped. If a peer cannot connect to a node, the node's address may lead to
+// another server. Such a node is therefore marked only if there is a second sign of its start, and
+// the start explains the failed connections.
 func (e *ClusterEvidence) markJustStartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
@@ -113,7 +118,8 @@ func (e *ClusterEvidence) markJustStartedNodes() {
 	}
 }
 
-// hasFailedLinkTo reports whether one of the failed links leads to the node at index i.
+// hasFailedLinkTo reports whether e.observed.failedLinks contains a link from any peer to the node
+// at index i of NodeStates.
 func (e *ClusterEvidence) hasFailedLinkTo(i int) bool {
 	for peer := range e.links {
 		if e.observed.failedLinks[nodePair{peer, i}] {
@@ -123,14 +129,18 @@ func (e *ClusterEvidence) hasFailedLinkTo(i int) bool {
 	return false
 }
 
-// markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have
-// recorded. Seen with Restate 1.8.1: a removed node that returns with force-node-id is back at
-// generation 1, and stays dead for its peers until it restarts. A node that shut down during the
-// capture differs in that it still considered a peer alive that the cluster accepts. Returned
-// nodes accept only each other (Restate 1.7.12).
+// markReusedGenerations finds the running nodes that their peers refuse because the peers have
+// recorded the shutdown of the same generation. It sets Node.RefusedAsShutDown,
+// Node.GenerationReused and Node.AwaitsStore. Seen with Restate 1.8.1: a removed node that returns
+// with force-node-id is back at generation 1, and its peers consider it dead until it restarts.
 //
-// A process gets its generation from the metadata store. Until it has read the store, peers report
-// the same shutdown, but mean the previous process.
+// Two other situations look similar. The first is a node that shut down during the capture. Unlike
+// a returned node, it still considered a peer alive that the cluster accepts. Returned nodes accept
+// only each other (Restate 1.7.12).
+//
+// The second is a new process that cannot read the metadata store, from which it gets its
+// generation. Until it has read the store, its peers report a shutdown too, but that of the
+// previous process.
 func (e *ClusterEvidence) markReusedGenerations() {
 	for i := range e.links {
 		node := &e.NodeStates[i]
@@ -148,18 +158,21 @@ func (e *ClusterEvidence) markReusedGenerations() {
 	}
 }
 
-// MayAwaitStore reports whether node id failed to read the metadata store, which other nodes can
-// read, and no view of the cluster shows that it has joined. Seen with Restate 1.8.1 and a wrong
-// metadata-client.addresses: an admin node looks as if it were starting, and any other node looks
-// isolated, unless its previous process shut down gracefully.
+// MayAwaitStore reports whether the given node may be unable to join the cluster because it cannot
+// read the metadata store. That is the case if reading the store failed through this node but
+// succeeded through another, and no node considers this node alive.
+//
+// Seen with Restate 1.8.1 and a wrong metadata-client.addresses: such a node appears to be starting
+// if it has the admin role. Without that role, it appears isolated, unless its previous process
+// shut down gracefully.
 func (e *ClusterEvidence) MayAwaitStore(id cluster.NodeID) bool {
 	showsJoined := func(o evidence.Observation) bool { return !o.FromClient && o.State == evidence.Alive }
 	return e.Capture.Record.StoreFailedThrough(id) &&
 		!slices.ContainsFunc(e.Capture.Observations.ForTarget(id), showsJoined)
 }
 
-// seesAcceptedPeer reports whether the node at index observer considers another node alive whose
-// shutdown no peer has recorded.
+// seesAcceptedPeer reports whether the node at the given index of NodeStates considers at least one
+// accepted peer alive. A peer is accepted if no node has recorded its shutdown.
 func (e *ClusterEvidence) seesAcceptedPeer(observer int) bool {
 	for peer, forward := range e.links[observer] {
 		if peer != observer && forward.considersAlive == Yes && !e.observed.nodes[peer].reportedShutDown {
@@ -196,8 +209,9 @@ func (e *ClusterEvidence) hasLoggedClockOffset(id cluster.NodeID) bool {
 
 // A crash loop is suspected if a node has at least crashLoopMinRestarts more generations than its
 // peers, and its processes seem to have lived for less than crashLoopMaxUptime on average.
-// Generations have no timestamps, so the uptime of the peers stands in for the time in which they
-// were used. That is too short if the peers have restarted, or have replaced older nodes.
+// Generations have no timestamps, so the restarts are assumed to have happened within the uptime of
+// the peers. That underestimates the period if the peers have restarted too, or have replaced older
+// nodes.
 const (
 	crashLoopMinRestarts = 5
 	crashLoopMaxUptime   = time.Minute
@@ -234,8 +248,9 @@ func (e *ClusterEvidence) suspectCrashLoops() {
 	e.suspectFrequentlyRestarted(uptime)
 }
 
-// suspectFrequentlyRestarted marks the nodes that used many more generations than their peers in a
-// short time. uptime has the longest observed uptime of each node.
+// suspectFrequentlyRestarted sets Node.RestartsOften for the nodes that went through many more
+// generations than their peers in a short time. The argument maps each node to its longest observed
+// uptime.
 func (e *ClusterEvidence) suspectFrequentlyRestarted(uptime map[cluster.NodeID]time.Duration) {
 	neverRestarted := func(n Node) bool { return n.Generation.Generation == 1 && uptime[n.ID] > 0 }
 	if len(e.NodeStates) > maxNodesForLinkMatrix || !slices.ContainsFunc(e.NodeStates, neverRestarted) {
@@ -280,9 +295,10 @@ func (e *ClusterEvidence) generationsAlone() map[cluster.NodeID]uint32 {
 	return generations
 }
 
-// markDepartedNodes finds the nodes that stopped responding during the capture, or just before it.
-// A capture takes seconds, so such a node has both responses and failures, like a running node
-// behind a broken link. Its responses are outdated, and do not show that it still runs.
+// markDepartedNodes sets Node.departed for the nodes that stopped responding during the capture, or
+// just before it. A capture takes seconds, so it contains both responses and failed requests for
+// such a node, just as for a running node behind a broken link. The responses of a departed node
+// are outdated, and do not prove that it is still running.
 func (e *ClusterEvidence) markDepartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
@@ -290,12 +306,12 @@ func (e *ClusterEvidence) markDepartedNodes() {
 	}
 }
 
-// departureSigns are the observations that suggest that a node has stopped. Each one alone has
-// another explanation.
+// departureSigns are the observations that suggest that a node has stopped. No single sign is
+// conclusive, because each can have another cause.
 type departureSigns struct {
-	refusedClient    bool // also at a wrong advertised address
-	reportedShutDown bool // also for a reused generation
-	deadAtEnd        bool // also behind a network partition, or with clock skew
+	refusedClient    bool // it refused restatectl; also happens at a wrong advertised address
+	reportedShutDown bool // a peer recorded its shutdown; also happens with a reused generation
+	deadAtEnd        bool // it was last considered dead; also happens with a network partition or clock skew
 	// lostByPeer is true if a peer reached the node at first, and failed to do so later. Timeouts and
 	// closed connections do not count: they are the symptoms of a hung node and of packet loss.
 	lostByPeer bool
@@ -311,7 +327,7 @@ func (signs departureSigns) showDeparture() bool {
 	return signs.refusedClient && isGoneForPeers
 }
 
-// departureSignsOf returns the signs for the node at index i.
+// departureSignsOf collects the signs that the node at index i of NodeStates has stopped.
 func (e *ClusterEvidence) departureSignsOf(i int) departureSigns {
 	node := &e.NodeStates[i]
 	last := e.Capture.Live.Node(node.ID)

@@ -10,10 +10,10 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// This file recognizes a cluster that is new or in maintenance. The logs that a new cluster has yet
-// to create must be told from logs that have vanished. Measured with Restate 1.7.12 and 1.8.1:
-// provisioning writes version 1 of the log metadata, without any log. The first worker that runs a
-// partition creates its log, once there are enough log servers.
+// This file recognizes a cluster that is new or in maintenance. A new cluster lacks logs because it
+// has yet to create them, which must be distinguished from logs that have vanished. Measured with
+// Restate 1.7.12 and 1.8.1: provisioning writes version 1 of the log metadata, without any log. The
+// first worker that runs a partition creates its log, once there are enough log servers.
 
 // partitionsAwaitingLogs returns the partitions of a new cluster whose logs did not exist yet when
 // the log metadata was read, in ascending order. It returns nil if any missing log may have existed
@@ -46,8 +46,10 @@ func partitionsAwaitingLogs(capture *evidence.Capture) (ids []cluster.PartitionI
 	return ids
 }
 
-// isNewLogMetadata reports whether the version of logs leaves room for no other changes than the
-// creation of its logs, and one change of leader for each, which seals a segment and opens the next.
+// isNewLogMetadata reports whether the log metadata looks like that of a new cluster. Every change
+// increments its version, so the version must be low enough to allow only for the creation of each
+// log, and for one change of leader per log. Such a change counts twice, because it seals a segment
+// and opens the next.
 func isNewLogMetadata(logs *snapshots.Logs) bool {
 	maxVersion := cluster.Version(1)
 	for log := range logs.All() {
@@ -60,7 +62,7 @@ func isNewLogMetadata(logs *snapshots.Logs) bool {
 	return logs.Document.Version > 0 && logs.Document.Version <= maxVersion
 }
 
-// logsOnLogServers returns the logs of which some log server reported a segment.
+// logsOnLogServers returns the set of the logs for which at least one log server reported a loglet.
 func logsOnLogServers(capture *evidence.Capture) map[cluster.LogID]bool {
 	stored := make(map[cluster.LogID]bool)
 	if capture.Live != nil {
@@ -77,8 +79,10 @@ func lacksLogServers(capture *evidence.Capture) bool {
 	return capture.Nodes != nil && len(servers) < capture.Logs.ReplicatedProvider().Replication.Copies()
 }
 
-// IsBlockedByProvider reports whether logs, which may be nil, is empty and asks for in-memory logs.
-// Restate 1.5.3 to 1.8.1 accept that provider, but only their test builds contain it.
+// IsBlockedByProvider reports whether the cluster cannot create any log because of its log
+// provider: the log metadata contains no log, and selects the in-memory provider. Restate 1.5.3 to
+// 1.8.1 accept that provider in the configuration, but only their test builds implement it. The
+// result is false if logs is nil.
 func IsBlockedByProvider(logs *snapshots.Logs) bool {
 	if logs == nil || logs.DefaultProvider == nil {
 		return false
@@ -86,9 +90,14 @@ func IsBlockedByProvider(logs *snapshots.Logs) bool {
 	return logs.Len() == 0 && logs.DefaultProvider.Kind == snapshots.InMemory
 }
 
-// mayHaveRun reports whether a partition may have applied records. A worker claims the leadership
-// before it creates the log, so a claim counts only if no replica reports its own state, and if the
-// cluster could have created a log.
+// mayHaveRun reports whether the given partition may ever have applied records, in which case its
+// log must have existed. wasNeverWritable is true if the cluster has never been able to create a
+// log.
+//
+// The statuses of the replicas decide, if there are any. A leader in the epoch metadata is weaker
+// evidence, because a worker claims the leadership before it creates the log. It counts only if no
+// replica reported a status, and wasNeverWritable is false. Without epoch metadata either, the
+// result is true unless the log metadata is still at version 1.
 func mayHaveRun(capture *evidence.Capture, id cluster.PartitionID, wasNeverWritable bool) bool {
 	if processors := capture.Live.ProcessorsOf(id); len(processors) > 0 {
 		return !lists.All(processors, func(p evidence.ProcessorStatus) bool {
@@ -102,8 +111,9 @@ func mayHaveRun(capture *evidence.Capture, id cluster.PartitionID, wasNeverWrita
 	return capture.Logs.Document.Version != 1
 }
 
-// IsCreatingLogs reports whether a new cluster created logs during the capture. The observations are
-// then from before and after that, and do not show the state of any log or partition.
+// IsCreatingLogs reports whether a new cluster created logs while the capture was being taken. Some
+// observations then date from before the creation and some from after it, so they do not reliably
+// show the state of any log or partition.
 func (e *ClusterEvidence) IsCreatingLogs() bool {
 	return len(e.AwaitingLogs) > 0 && e.Capture.ChangedDuringCapture(documents.BifrostConfig)
 }
@@ -127,14 +137,19 @@ func (e *ClusterEvidence) inferMaintenanceModes() {
 		slices.ContainsFunc(e.NodeStates, e.mayHaveDroppedRole)
 }
 
-// hasMigrationRoles reports whether n has none of the roles that migration mode drops.
+// hasMigrationRoles reports whether the roles of n are consistent with metadata migration mode, in
+// which a node runs without the roles worker, log-server and http-ingress.
 func hasMigrationRoles(n Node) bool {
 	return n.LacksRole(cluster.RoleWorker) && n.LacksRole(cluster.RoleLogServer) && n.LacksRole(cluster.RoleHTTPIngress)
 }
 
-// mayHaveDroppedRole reports whether n, which has the roles of a migration, seems to have had others.
-// In a new cluster whose admin nodes started first, no node has. The table nodes omits the states of
-// dropped roles, so only the absence of logs shows there that the cluster is new.
+// mayHaveDroppedRole reports whether a node for which hasMigrationRoles is true seems to have had
+// more roles earlier. That distinguishes a migration from a new cluster whose admin nodes started
+// first, where no node has had more roles.
+//
+// The usual sign is an active storage or worker state. The SQL table "nodes" omits the states of
+// dropped roles. If the node is known only from that table, it is assumed to have dropped a role
+// unless the cluster is known to have no logs.
 func (e *ClusterEvidence) mayHaveDroppedRole(n Node) bool {
 	logs := e.Capture.EffectiveMetadata().Logs
 	hidesStates := e.EffectiveNodes.Member(n.ID).Defect == cluster.StateNotShown

@@ -13,10 +13,13 @@ import (
 // of it.
 const gossipSettleTime = 15 * time.Second
 
-// markReplacedNodes finds the dead nodes whose address now belongs to a live node, as happens when
-// a server is renamed, to an unjoined server, or to another cluster. Responses from that address
-// describe the new server. The table of nodes may be missing or may lag, so a node also counts as
-// live if it returned rows of its own, and as dead if it did not and some peer considers it dead.
+// markReplacedNodes sets Node.replaced for the dead nodes whose address now belongs to another
+// server. That can be a live node (as happens when a server is renamed), a server that has not
+// joined the cluster, or a server of another cluster. Responses from that address describe the new
+// server, and not the dead node.
+//
+// The SQL table of nodes may be missing or outdated. So a node also counts as live if it returned
+// table rows of its own, and as dead if it returned none and some peer considers it dead.
 func (e *ClusterEvidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
 	for i := range e.Capture.Observations {
@@ -70,7 +73,7 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	provenDown := storageLost || singleHost || node.FailureReason == evidence.ConnectionRefused ||
 		node.FailureReason == evidence.ShutDown || node.FailureReason == evidence.TimedOut
 	requestFailed := clientFailed || unknownPeerFailed
-	showsLife := signals.responded || node.Starting || !dead // a new generation alone does not
+	showsLife := signals.responded || node.Starting || !dead // a new generation alone is no sign of life
 	switch {
 	case e.isFailingToStart(node):
 		node.Running, node.Starting = No, false
@@ -97,9 +100,10 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	node.ClientHasNoRoute = node.UnreachableFromClient && e.isOutOfClientsReach(node, signals)
 }
 
-// isFailingToStart reports whether the capture met node between a start and the exit that must
-// follow it. A log server in the state data-loss responds for a moment at every start, but serves
-// segments only if it was running before an operator set that state.
+// isFailingToStart reports whether the node was captured in the short time between a start and its
+// inevitable exit. A log server in the state data-loss responds for a moment at every start, and
+// then exits. A server that reports loglets is not in that situation: it was already running when
+// an operator set that state.
 func (e *ClusterEvidence) isFailingToStart(node *Node) bool {
 	exitsAtStart := node.StorageState.AwaitsRepair() && node.HasRole(cluster.RoleLogServer)
 	isNewProcess := node.Starting || node.recentlyStarted
@@ -151,9 +155,12 @@ func (e *ClusterEvidence) markLossyNodes() {
 	}
 }
 
-// commonSourceOfDrops returns the index of the node whose connections to several running peers
-// closed, if no connection between two other nodes did. Otherwise it returns -1. Blaming that node
-// clears its peers, so it also returns -1 if no samples or reads would reveal a fault of those peers.
+// commonSourceOfDrops looks for a single node to blame for all dropped connections. It returns the
+// index in NodeStates of a node whose connections to several running peers were dropped, provided
+// that no connection between two other nodes was. Otherwise it returns -1.
+//
+// Blaming that node clears its peers of suspicion. So the result is also -1 if the capture has no
+// progress samples or reads, which would reveal a fault of those peers.
 func (e *ClusterEvidence) commonSourceOfDrops() int {
 	if e.Capture.Progress == nil {
 		return -1
@@ -390,10 +397,13 @@ func (e *ClusterEvidence) isIsolatedInGossip(i int) bool {
 	return true
 }
 
-// showsClockSkew reports whether all peers that can connect to node i consider it dead, while node
-// i considers one of them alive or can connect to it. The second condition is waived for a node
-// without the admin role, which does not report on its peers. The working links of a peer that has
-// just started refute nothing, because inferUnobservedLinks only assumes them.
+// showsClockSkew reports whether gossip suggests that the node at index i has a skewed clock. Two
+// conditions must hold. All peers that can connect to the node consider it dead. And the node
+// considers one of those peers alive, or can connect to it. The second condition is waived for a
+// node without the admin role, which does not report on its peers.
+//
+// A peer that has just started and seems to consider the node alive does not count against the
+// first condition, because inferUnobservedLinks only assumes that the links of such a peer work.
 func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	deadForPeer := false
 	cannotReportPeers := e.NodeStates[i].LacksRole(cluster.RoleAdmin)
@@ -411,21 +421,23 @@ func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	return deadForPeer
 }
 
-// mayHaveClockOffset reports whether timestamps or a server log suggest that the clock of a node
-// differs from those of its peers. That withholds an all-clear, but does not establish a cause.
+// mayHaveClockOffset reports whether timestamps or a server log suggest that the clock of the given
+// node differs from those of its peers. That suspicion is enough to keep the cluster from being
+// reported as healthy, but not to name clock skew as a cause: see showsClockOffset.
 func (e *ClusterEvidence) mayHaveClockOffset(id cluster.NodeID) bool {
 	lead, _ := e.estimateClockLead(id)
 	return lead.Abs() >= time.Second || e.hasLoggedClockOffset(id)
 }
 
-// maxStatusDelay is how old the status of a working processor can be. Measured with Restate 1.7.12
-// on a busy machine.
+// maxStatusDelay is the greatest age that the reported status of a working partition processor can
+// have. Measured with Restate 1.7.12 on a busy machine.
 const maxStatusDelay = 4 * time.Second
 
-// showsClockOffset reports whether a server log, or timestamps that overload does not explain, show
-// that the clock of a node differs from those of its peers. Measured with Restate 1.8.1: an
-// overloaded node reports late and misses the gossip of its peers, whereas a node with clock skew
-// still considers them alive.
+// showsClockOffset reports whether there is firm evidence that the clock of the given node differs
+// from those of its peers: either a server log, or timestamps that overload cannot explain.
+//
+// Measured with Restate 1.8.1: an overloaded node reports its status late, and considers its peers
+// dead because it misses their gossip. A node with clock skew still considers them alive.
 func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	lead, isKnown := e.estimateClockLead(id)
 	if e.hasLoggedClockOffset(id) || lead > maxTolerableClockLead {
@@ -434,8 +446,9 @@ func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	if !isKnown || e.consideredAllPeersDead(id) {
 		return false
 	}
-	// A late status makes its node seem behind, and the peers ahead. A clock affects every
-	// timestamp.
+	// A status that is merely late makes the clock of its node seem behind, and those of the peers
+	// ahead. A real offset affects every timestamp, so a second estimate from all timestamps must
+	// agree.
 	all := latestTimestamps{node: id}
 	all.addStatuses(e.Capture.Live)
 	all.addRequests(e.Capture.Live)
@@ -444,8 +457,8 @@ func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	return isAhead || isBehind
 }
 
-// consideredAllPeersDead reports whether node id considered each running peer dead at some time
-// during the capture.
+// consideredAllPeersDead reports whether the given node considered each of its running peers dead
+// at some time during the capture.
 func (e *ClusterEvidence) consideredAllPeersDead(id cluster.NodeID) bool {
 	isDeadVerdict := func(o evidence.Observation) bool { return o.Observer == id && o.State == evidence.Dead }
 	return !slices.ContainsFunc(e.NodeStates, func(peer Node) bool {

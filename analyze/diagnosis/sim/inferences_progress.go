@@ -99,13 +99,14 @@ func (e *ClusterEvidence) RespondedToRead(id cluster.PartitionID) bool {
 	return e.PartitionState(id).leaderResponded
 }
 
-// IsInMinority reports whether node id is on a side of a possible network partition that cannot
-// elect leaders, so that its leaders may have been replaced without its knowledge.
+// IsInMinority reports whether the given node is on the minority side of a possible network
+// partition. That side cannot elect leaders, and the other side may have replaced its leaders
+// without its knowledge.
 func (e *ClusterEvidence) IsInMinority(id cluster.NodeID) bool { return e.inMinority[id] }
 
-// markMinority sets inMinority. A group of connected nodes is no minority if it has a majority of
-// the metadata servers or, with an external metadata store, of the nodes that may be running. It is
-// none either if no other node may be running.
+// markMinority fills in e.inMinority. A group of connected nodes is a minority if it lacks a
+// majority of the metadata voters or, with an external metadata store, a majority of the nodes that
+// may be running. A group is never a minority if no node outside it may be running.
 func (e *ClusterEvidence) markMinority() {
 	e.inMinority = make(map[cluster.NodeID]bool)
 	mayRun := len(e.NodesWhere(func(n *Node) bool { return n.Running != No }))

@@ -366,9 +366,11 @@ func (s *Scenario) votesFor(candidate int, nodeMask []bool) (votes int) {
 	return votes
 }
 
-// hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
-// configuration entry is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters;
-// the result is Unknown if that matters. doubt is the reason for Unknown, and nil otherwise.
+// hasMetadataQuorumIn reports whether the nodes in component c have a metadata quorum, and so can
+// commit changes to the metadata. The set of voters may be uncertain: nodes whose entry in the
+// nodes configuration is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters.
+// The result is Unknown if it depends on those nodes. doubt is the reason for a result of Unknown,
+// and nil otherwise.
 func (s *Scenario) hasMetadataQuorumIn(c *component) (result Tristate, doubt *ModelRule) {
 	unreadable := s.evidence.roster.unreadVoters
 	living := 0

@@ -213,9 +213,11 @@ func (s *Scenario) WritableMembers(placement *snapshots.Placement) (nodes []clus
 }
 
 // HasServingRoles reports whether the running nodes include a worker and an ingress, without which
-// no partition serves requests. It needs only the nodes configuration. The result is Unknown if the
-// remaining workers accept no new replicas, or if the entry of a node is unreadable. A role that no
-// registered node has is ignored, because the failure of a node cannot take it away.
+// no partition serves requests. It needs only the nodes configuration, and no partition table.
+//
+// The result is Unknown if the remaining workers accept no new replicas, or if a role is missing
+// that a node with an unreadable entry may have. A role that no registered node has is ignored,
+// because the failure of a node cannot take it away.
 func (s *Scenario) HasServingRoles() Tristate {
 	roster := s.evidence.roster
 	lacksIngress := roster.needsIngressRole && s.hasLostRole(cluster.RoleHTTPIngress)
@@ -232,14 +234,15 @@ func (s *Scenario) HasServingRoles() Tristate {
 	return Yes
 }
 
-// hasLostRole reports whether some nodes have role, and none of them runs.
+// hasLostRole reports whether at least one registered node has the given role, but none of those
+// nodes is running.
 func (s *Scenario) hasLostRole(role cluster.Role) bool {
 	return !s.anyHasRole(s.running, role) &&
 		slices.ContainsFunc(s.evidence.NodeStates, func(n Node) bool { return n.HasRole(role) })
 }
 
-// PartitionsOfLogs returns the partitions that the logs belong to, in ascending order. It needs no
-// partition table.
+// PartitionsOfLogs returns the partition of each log in the log metadata, in ascending order. It
+// works without a partition table.
 func (e *ClusterEvidence) PartitionsOfLogs() (ids []cluster.PartitionID) {
 	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		ids = append(ids, e.PartitionOfLog(log.ID))

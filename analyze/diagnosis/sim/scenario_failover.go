@@ -314,7 +314,8 @@ func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partitio
 	if start.NeedsSnapshot {
 		possible = min(possible, s.decide(ruleReplicaNeedsRepository, s.evidence.snapshotsReadable(partition.ID)))
 	}
-	// Once a member has lost its copies, an f-majority of the others need not have every record.
+	// Once a nodeset member has lost its copies, some record may be missing even from an f-majority of
+	// the other members.
 	for _, placement := range sealedPlacementsAfter(s.evidence.logState(partition.Log), start.ReplayAfter) {
 		if placement.MemberCounts.Lost > 0 {
 			possible = min(possible, s.decide(ruleReplicaNeedsLastCopy, Unknown))

@@ -305,10 +305,11 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 	return max(min(forSeal, forMetadata), 0) // without a failure, the present sequencer stays
 }
 
-// toleratedFailuresForSeal returns a lower bound, possibly negative, on the number of members of
-// placement that may fail while the others in component c are an f-majority, which a seal needs.
-// They are one if the members that miss the seal cannot form a write quorum, which is certain
-// while those are fewer than the copies of a record.
+// toleratedFailuresForSeal returns how many more nodeset members may fail while component c can
+// still seal a segment with the given placement. The result is a lower bound, and may be negative.
+//
+// A seal needs an f-majority: the members that miss the seal must not be able to form a write
+// quorum. That is certain as long as there are fewer such members than a record has copies.
 func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.Placement) int {
 	mayMissSeal := placement.Replication.Copies() - 1
 	isWriter := s.logRedundancyOf(c).isWriter

@@ -20,12 +20,13 @@ type nodesetSelector struct {
 	// toleratedFailures is the number of unresponsive candidates that leave every possible nodeset
 	// a write quorum. It is -1 if the selection can fail.
 	toleratedFailures int
-	// locations are the distinct locations of the candidates, up to maxTieBreakers of them. If the
-	// replication counts only nodes, the first location stands for all.
+	// locations are the distinct locations of the candidates, up to maxTieBreakers of them. isAlways
+	// tries each as the winner of ties. If the replication property constrains neither zones nor
+	// regions, locations do not matter, and only the first is kept.
 	locations []cluster.Location
 }
 
-// maxTieBreakers limits the locations that nextSegmentWritable tries as the winner of ties.
+// maxTieBreakers limits the locations that isAlways tries as the winner of ties.
 const maxTieBreakers = 16
 
 // newNodesetSelector returns the selector for the effective nodes configuration, or nil if the
@@ -38,15 +39,16 @@ func (e *ClusterEvidence) newNodesetSelector() *nodesetSelector {
 	return e.selectorFor(provider.Replication, nil)
 }
 
-// selectorFor returns the selector for replication, once the log servers drained are read-only.
+// selectorFor returns the selector for new segments with the given replication property. It assumes
+// that the log servers in the list drained have been set to read-only, and so are not candidates.
 func (e *ClusterEvidence) selectorFor(replication cluster.Replication, drained []cluster.NodeID) *nodesetSelector {
 	isCandidate := func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(drained, n.ID) }
 	targetSize := int(e.Capture.Logs.ReplicatedProvider().TargetNodesetSize)
 	return selectorAmong(e.EffectiveNodes.Candidates(isCandidate), replication, targetSize)
 }
 
-// selectorAmong returns the selector for candidates, which it reorders. targetSize is the
-// configured nodeset size, or 0 for automatic.
+// selectorAmong returns a selector that chooses among the given candidates. It sorts that slice in
+// place. targetSize is the configured nodeset size, or 0 for automatic.
 func selectorAmong(candidates []cluster.Member, replication cluster.Replication, targetSize int) *nodesetSelector {
 	selector := &nodesetSelector{candidates: candidates, replication: replication}
 	// Ties in selectBy must not depend on node ids, or renumbering the nodes would change results.
@@ -70,8 +72,10 @@ func selectorAmong(candidates []cluster.Member, replication cluster.Replication,
 	return selector
 }
 
-// The parts of a candidate's rank. Restate prefers a lower rank. Each penalty outweighs all smaller
-// ones together.
+// The penalties whose sum is the rank of a candidate for a nodeset. Candidates with a lower rank
+// are selected first. Each penalty outweighs all smaller ones together. The two largest model
+// Restate's preference for the sequencer's node and for the members of the previous nodeset. The
+// two smallest break ties: see isAlways.
 const (
 	otherLocationPenalty = 1 << iota
 	supportsClaimPenalty
@@ -80,21 +84,23 @@ const (
 	rankCount
 )
 
-// A contender is a candidate that may be selected, with its rank apart from otherLocationPenalty.
+// A contender is a candidate that has a chance of being selected for a nodeset. Its rank does not
+// include otherLocationPenalty yet, which selectBy adds.
 type contender struct {
 	*cluster.Member
 	rank int
 }
 
-// usualContenders is the capacity with which lists of contenders begin. Most never outgrow it.
+// usualContenders is the initial capacity of a list of contenders. Most lists never outgrow it.
 const usualContenders = 24
 
-// contenders ranks each candidate once, and returns those that may be selected, in their order.
-// Candidates with the same rank and location are selected in that order, so it keeps only as many
-// of them as a nodeset has members. If one location stands for all, only the rank counts.
+// contenders calls rankOf once for each candidate, and returns the candidates that have a chance of
+// being selected, in their original order. Candidates with the same rank and location are selected
+// in that order, so of each such group it keeps only as many as a nodeset has members. If locations
+// do not matter, it groups the candidates by rank alone.
 func (selector *nodesetSelector) contenders(rankOf func(*cluster.Member) int) []contender {
 	kept := make([]contender, 0, usualContenders)
-	var counts [rankCount]int // of the current location
+	var counts [rankCount]int // the contenders of each rank in the current location
 	for i := range selector.candidates {
 		member := &selector.candidates[i]
 		if len(selector.locations) > 1 && i > 0 && member.Location != selector.candidates[i-1].Location {
@@ -108,8 +114,8 @@ func (selector *nodesetSelector) contenders(rankOf func(*cluster.Member) int) []
 	return kept
 }
 
-// selectBy returns a checker for the nodeset that results if the location preferred wins the ties
-// among contenders.
+// selectBy predicts the nodeset that Restate selects from the contenders if ties go to the nodes in
+// the preferred location. It returns a checker for the quorums of that nodeset.
 func (selector *nodesetSelector) selectBy(contenders []contender, preferred cluster.Location) *cluster.Checker {
 	sorted := append(make([]contender, 0, usualContenders), contenders...)
 	for i := range sorted {
@@ -125,7 +131,8 @@ func (selector *nodesetSelector) selectBy(contenders []contender, preferred clus
 	return cluster.NewChecker(selector.selection.Pick(ranked), selector.replication)
 }
 
-// A segmentClaim is a claim about a new segment.
+// A segmentClaim is a statement about a new segment that isAlways tries to prove: that the segment
+// is writable, that it is not writable, or that it can be sealed.
 type segmentClaim int
 
 const (
@@ -134,7 +141,8 @@ const (
 	segmentSealable
 )
 
-// holds reports whether the claim is true of a nodeset, if only the members that respond take part.
+// holds reports whether the claim is true for a segment with the given nodeset, if only those
+// members take part for which the predicate "responds" returns true.
 func (claim segmentClaim) holds(nodeset *cluster.Checker, responds func(cluster.Member) bool) bool {
 	if claim == segmentSealable {
 		return nodeset.FMajority(responds).Passed()
@@ -142,10 +150,14 @@ func (claim segmentClaim) holds(nodeset *cluster.Checker, responds func(cluster.
 	return nodeset.WriteQuorum(responds) == (claim == segmentWritable)
 }
 
-// isAlways reports whether claim holds for the segment that follows one with the placement
-// previous, which may be nil, however Restate breaks ties. It searches for a counterexample: ties
-// go against the claim, and then to each location in turn. A nodeset that Restate rejects has no
-// write quorum either. It charges its work to probe, which may be nil.
+// isAlways reports whether the claim holds for the next segment of a log, no matter how Restate
+// breaks ties when it selects the nodeset. The arguments give the sequencer of the new segment, and
+// the placement of the previous segment, which may be nil.
+//
+// isAlways searches for a counterexample. It breaks ties first in favour of the candidates that
+// work against the claim, and then in favour of each location in turn. A nodeset that Restate would
+// reject needs no special case, because it has no write quorum either. The work is charged to the
+// given probe, which may be nil.
 func (selector *nodesetSelector) isAlways(
 	claim segmentClaim, sequencer cluster.NodeID, previous *snapshots.Placement, responds func(cluster.Member) bool,
 	probe *probe,
@@ -164,8 +176,8 @@ func (selector *nodesetSelector) isAlways(
 		}
 		return rank
 	})
-	// The charge is at most one more look at each candidate that is passed over. That is too little
-	// for a cluster with few log servers, whose searches are more useful complete than quick.
+	// Charge at most one unit of work for each candidate that is not selected. That is too little for
+	// a cluster with few log servers, but there a complete search is more useful than a quick one.
 	work := min(len(contenders)*contenderWork, len(selector.candidates)-selector.selection.Size)
 	return lists.All(selector.locations, func(preferred cluster.Location) bool {
 		probe.charge(work)
@@ -321,18 +333,21 @@ func (s *Scenario) selectedNodesetWritable(c *component, log *logState, responds
 	return Unknown
 }
 
-// MayStopLogsWith reports whether log servers that do not respond may leave one of logs without a
-// write quorum, if Restate gives it a new segment with replication. The servers drained are not
-// selected. Whether enough servers are registered is another question: see cluster.SelectNodeset.
+// MayStopLogsWith reports whether a new segment with the given replication property could make one
+// of the given logs unwritable, because Restate may place it on log servers that do not respond.
+// The servers in the list drained are assumed to be read-only, and are not selected.
+//
+// It does not check whether enough servers are registered: see cluster.SelectNodeset for that.
 func (s *Scenario) MayStopLogsWith(
 	replication cluster.Replication, logs []cluster.LogID, drained []cluster.NodeID,
 ) bool {
 	return !s.holdsForNewSegments(segmentWritable, s.evidence.selectorFor(replication, drained), logs)
 }
 
-// MayBlockSealsWith is like MayStopLogsWith, for the f-majority with which the next leader has to seal
-// the new segment. It skips the logs that have that replication already, and those that take no
-// writes, which can only gain from a new segment.
+// MayBlockSealsWith reports whether a new segment with the given replication property could lack
+// the f-majority that the next leader needs to seal it, in one of the given logs. The arguments are
+// those of MayStopLogsWith. It skips the logs that already have that replication property, and
+// those that are not writable, which can only gain from a new segment.
 func (s *Scenario) MayBlockSealsWith(
 	replication cluster.Replication, logs []cluster.LogID, drained []cluster.NodeID,
 ) bool {
@@ -343,8 +358,9 @@ func (s *Scenario) MayBlockSealsWith(
 	return !s.holdsForNewSegments(segmentSealable, s.evidence.selectorFor(replication, drained), changing)
 }
 
-// holdsForNewSegments reports whether each of logs has a component in which claim is certain for the
-// segment that selector gives the log. claim is segmentWritable or segmentSealable.
+// holdsForNewSegments reports whether the claim is certain for the next segment of each of the
+// given logs, if the given selector chooses the nodeset. For each log, it is enough that the claim
+// is certain in one component. The claim must be segmentWritable or segmentSealable.
 func (s *Scenario) holdsForNewSegments(claim segmentClaim, selector *nodesetSelector, logs []cluster.LogID) bool {
 	holdsIn := func(c *component, log *logState) bool {
 		_, from := s.sequencerIn(c, log)
@@ -364,8 +380,10 @@ func (s *Scenario) holdsForNewSegments(claim segmentClaim, selector *nodesetSele
 	})
 }
 
-// holdsForAnyNodeset reports whether claim is certain without a prediction of the nodeset. An
-// f-majority depends on the members that are missing, so one among all candidates is one in any part.
+// holdsForAnyNodeset reports whether the claim holds whichever nodeset Restate selects, so that
+// there is no need to predict the nodeset. For a seal, it tests all candidates as if they were one
+// nodeset. Whether the responding members are an f-majority depends only on those that are missing,
+// so an f-majority of all candidates implies one for any subset.
 func (selector *nodesetSelector) holdsForAnyNodeset(claim segmentClaim, responds func(cluster.Member) bool) bool {
 	switch {
 	case lists.All(selector.candidates, responds):
@@ -433,9 +451,9 @@ type roster struct {
 	// needsIngressRole is true if requests are known to need a node with the http-ingress role, and
 	// the capture shows which nodes have it.
 	needsIngressRole bool
-	// unreadVoters are the nodes of which no readable evidence shows whether they vote.
-	// mayHaveOtherNodes is true if an entry was not read at all, and allListed if at least the id of
-	// each was.
+	// unreadVoters are the nodes that may be metadata voters, but whose state could not be read.
+	// mayHaveOtherNodes is true if some entry of the nodes configuration could not be read at all.
+	// allListed is true if at least the node id of every entry could be read.
 	unreadVoters                 []cluster.NodeID
 	mayHaveOtherNodes, allListed bool
 }

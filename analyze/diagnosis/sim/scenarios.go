@@ -68,10 +68,10 @@ func (e *ClusterEvidence) reachabilityAt(threshold Tristate) [][]bool {
 	return reachable
 }
 
-// reconcileWithMetadataStore corrects the scenario by how the metadata store behaved during the
-// capture. If the store responded, it has a quorum even if gossip shows too few members. If it did
-// not respond although a quorum runs, it is marked unresponsive, unless the reads may have come from
-// the wrong side of a network partition.
+// reconcileWithMetadataStore adjusts the scenario to match how the metadata store behaved during
+// the capture. If the store responded, it has a quorum even if gossip shows too few members. If it
+// did not respond although a quorum of its members is running, it is marked unresponsive, unless
+// the reads may have come from the minority side of a network partition.
 func (s *Scenario) reconcileWithMetadataStore() {
 	mayHaveQuorum := func(c component) bool { return c.metadataQuorum != No }
 	shouldRespond := !s.evidence.mayHaveReadInMinority() && slices.ContainsFunc(s.components, mayHaveQuorum)
@@ -86,9 +86,9 @@ func (s *Scenario) reconcileWithMetadataStore() {
 }
 
 // mayHaveReadInMinority reports whether the capture's reads of the metadata store may have failed
-// only because of a network partition: the running nodes form several groups, or their only group
-// is a minority. A dead node, a lost machine or a broken link within a majority explains no failure
-// of all reads.
+// only because of a network partition. That is possible if the running nodes form several groups,
+// or if their only group is a minority. In contrast, a dead node, a lost machine or a broken link
+// within a majority would not make all reads fail.
 func (e *ClusterEvidence) mayHaveReadInMinority() bool {
 	groups := e.ConnectedGroups()
 	return len(groups) > 1 || len(groups) == 1 && e.IsInMinority(groups[0][0])
@@ -214,8 +214,9 @@ func (ss Scenarios) IsLogUnwritable(id cluster.LogID) bool {
 	})
 }
 
-// PartitionAvailable reports whether the partition serves requests in some component. It returns
-// Unknown for a partition that is not in the partition table, unless no worker or ingress runs.
+// PartitionAvailable reports whether the partition serves requests in some component. For a
+// partition that is not in the partition table, it returns No if no worker or no ingress is
+// running, and otherwise Unknown.
 func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
 	partition := s.evidence.partition(id)
 	if partition == nil {

@@ -67,7 +67,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 			s.voting = append(s.voting, false)
 		}
 		votes := entry.IsMetadataMember() && entry.HasRole(cluster.RoleMetadataServer)
-		// The loss of a voter may be why the store is silent: it led, or another voter has stalled.
+		// Restoring a voter that was not known to run may make the store respond again: that voter may
+		// have been the leader, or may be needed because another voter has stalled.
 		s.metadataUnresponsive = s.metadataUnresponsive && (!votes || nodes[i].Running == Yes)
 		nodes[i] = Node{Node: entry, Running: Yes, AcceptsRecords: true, Voting: tristateOf(votes)}
 		s.running[i] = true
@@ -79,8 +80,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	s.evidence.replaceEntries(entries)
 }
 
-// undrain makes those of the given nodes that are registered read-write and active. e must be a
-// private copy.
+// undrain sets the storage state of the given nodes to read-write, and their worker state to
+// active. It ignores nodes that are not registered. It modifies e, which must be a private copy.
 func (e *ClusterEvidence) undrain(ids []cluster.NodeID) {
 	e.NodeStates = slices.Clone(e.NodeStates)
 	var entries []*snapshots.Node
@@ -93,7 +94,8 @@ func (e *ClusterEvidence) undrain(ids []cluster.NodeID) {
 	e.replaceEntries(entries)
 }
 
-// replaceEntries puts entries into the nodes configuration, and renews what is derived from it.
+// replaceEntries adds the given entries to e.EffectiveNodes, replacing those with the same ids. It
+// then resets the fields of e that are derived from the nodes configuration.
 func (e *ClusterEvidence) replaceEntries(entries []*snapshots.Node) {
 	e.EffectiveNodes = e.EffectiveNodes.WithNodes(entries...)
 	e.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
@@ -145,16 +147,19 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 	return table
 }
 
-// mayEndOutage reports whether repair changes something on which partition depends, so that it may
-// end an outage whose cause the model does not know. The return of any other node ends only an
-// outage that the model predicts, such as for lack of a spare log server.
+// mayEndOutage reports whether the repair changes something on which the partition depends. If so,
+// the repair may end an observed outage of the partition even if the model does not know its cause.
+//
+// Restoring a node on which the partition does not depend can only end an outage that the model
+// itself predicts, such as one for lack of a spare log server.
 func (s *Scenario) mayEndOutage(repair *lint.Repair, partition *snapshots.Partition) bool {
 	if repair.MetadataQuorum || slices.Contains(repair.Logs, partition.Log) ||
 		slices.Contains(repair.Unfrozen, partition.ID) {
 		return true
 	}
 	isRunning := s.evidence.IsKnownToRun
-	// A faulty process can disturb any partition: it relays requests, gossips and elects leaders.
+	// The repair of a node that is running can help any partition, because a faulty process still
+	// relays requests, gossips and elects leaders.
 	if slices.ContainsFunc(repair.Nodes, isRunning) {
 		return true
 	}
@@ -164,9 +169,10 @@ func (s *Scenario) mayEndOutage(repair *lint.Repair, partition *snapshots.Partit
 	return slices.ContainsFunc(repair.Nodes, isNeeded) || slices.ContainsFunc(repair.Members, isNeeded)
 }
 
-// mayStoreNextRecords reports whether node id is a member of the newest nodeset of the log of
-// partition, or of a segment that a replica cannot read. If the log's chain is not known, any
-// registered log server may be.
+// mayStoreNextRecords reports whether the partition may need the given node as a log server. That
+// is the case if the node is in the newest nodeset of the partition's log, or if a replica is stuck
+// at a segment for lack of this node. If the segments of the log are not known, it is the case for
+// every registered log server.
 func (s *Scenario) mayStoreNextRecords(id cluster.NodeID, partition *snapshots.Partition) bool {
 	isAwaited := func(replica *StrandedReplica) bool { return slices.Contains(replica.Absent, id) }
 	if slices.ContainsFunc(s.evidence.PartitionState(partition.ID).Stranded, isAwaited) {
@@ -182,9 +188,11 @@ func (s *Scenario) mayStoreNextRecords(id cluster.NodeID, partition *snapshots.P
 	return node != nil && !node.LacksRole(cluster.RoleLogServer)
 }
 
-// mayTakePartInLeading reports whether node id is the leader, the sequencer or a replica of
-// partition, or a voter of a metadata store that may have no quorum to elect another leader. If the
-// replica set is not known, any registered worker may be a replica.
+// mayTakePartInLeading reports whether the partition may need the given node in order to have a
+// working leader. That is the case if the node is the partition's leader, the sequencer of its log,
+// or one of its replicas. It is also the case for a metadata voter if the store may lack the quorum
+// to elect another leader. If the replica set is not known, every registered worker counts as a
+// replica.
 func (s *Scenario) mayTakePartInLeading(id cluster.NodeID, partition *snapshots.Partition) bool {
 	state, node := s.evidence.PartitionState(partition.ID), s.evidence.Node(id)
 	elected, _ := s.evidence.lastElectedLeader(partition.ID)
@@ -199,8 +207,9 @@ func (s *Scenario) mayTakePartInLeading(id cluster.NodeID, partition *snapshots.
 	return !state.ReplicasKnown && node != nil && !node.LacksRole(cluster.RoleWorker)
 }
 
-// partitionAfterRepair returns the state of partition after repair, with the stalls and start
-// failures cleared that the repair resolves. isAffected is the result of mayEndOutage.
+// partitionAfterRepair returns the state that the partition has after the repair. It is a copy of
+// the current state, without the stalls and start failures that the repair resolves. isAffected
+// must be the result of mayEndOutage.
 func (s *Scenario) partitionAfterRepair(
 	partition *snapshots.Partition, repair *lint.Repair, isAffected bool,
 ) *PartitionState {
@@ -208,7 +217,8 @@ func (s *Scenario) partitionAfterRepair(
 	state.releaseStranded(repair.Nodes)
 	repairsLog := slices.Contains(repair.Logs, partition.Log)
 	unfreezes := slices.Contains(repair.Unfrozen, partition.ID)
-	// If the model predicts the observed outage, it also decides whether more nodes end it.
+	// Discard the observed availability if the repair may change it. That includes a repair that adds
+	// nodes, if the model predicts the outage and so can also decide whether those nodes end it.
 	addsNodes := len(repair.Nodes)+len(repair.Undrained) > 0
 	if isAffected || addsNodes && s.inferAvailability(partition) == No {
 		state.observed = verdict{}
@@ -243,9 +253,10 @@ func (s *Scenario) partitionAfterRepair(
 	return &state
 }
 
-// electRestoredReplica makes the first of candidates that is restored the leader in state. The
-// replica is assumed to have been ready before its node failed, but none starts on a release that
-// cannot read the schema registry.
+// electRestoredReplica sets state.Leader to the first of the candidates that is in the list
+// restored, if there is one. That node's replica is assumed to have been ready before the node
+// failed. The function does nothing if the cluster's release cannot read the schema registry,
+// because no replica can start then.
 func (s *Scenario) electRestoredReplica(state *PartitionState, candidates, restored []cluster.NodeID) {
 	i := slices.IndexFunc(candidates, func(id cluster.NodeID) bool { return slices.Contains(restored, id) })
 	if i < 0 || !s.evidence.Capture.CanReadSchema(s.evidence.release) {
@@ -257,8 +268,8 @@ func (s *Scenario) electRestoredReplica(state *PartitionState, candidates, resto
 	state.leaderCatchingUp = false
 }
 
-// WithVoters returns the scenarios in which the nodes ids are members of the metadata store too. It
-// ignores ids that are not registered.
+// WithVoters returns copies of the scenarios in which the given nodes are additional voting members
+// of the metadata store. It ignores nodes that are not registered.
 func (ss Scenarios) WithVoters(ids ...cluster.NodeID) Scenarios {
 	return lists.Map(ss, func(s *Scenario) *Scenario {
 		evidence := *s.evidence
@@ -275,9 +286,9 @@ func (ss Scenarios) WithVoters(ids ...cluster.NodeID) Scenarios {
 	})
 }
 
-// WithWideNodesets returns the scenarios in which the open segments of logs have every read-write
-// log server as a member. Restate may select fewer servers in a large cluster, so the result is
-// suitable only for simulating the failure of one node.
+// WithWideNodesets returns copies of the scenarios in which the open segment of each of the given
+// logs has every read-write log server as a member. In a large cluster, Restate may select fewer
+// servers, so the result is suitable only for simulating the failure of one node.
 func (ss Scenarios) WithWideNodesets(logs ...cluster.LogID) Scenarios {
 	return lists.Map(ss, func(s *Scenario) *Scenario {
 		evidence := *s.evidence
@@ -295,8 +306,8 @@ func (ss Scenarios) WithWideNodesets(logs ...cluster.LogID) Scenarios {
 	})
 }
 
-// withMembers returns a copy of l whose open segment, which must be replicated, also has the
-// members ids.
+// withMembers returns a copy of l in which the given nodes are added to the nodeset of the open
+// segment. That segment must be replicated.
 func (l logState) withMembers(ids []cluster.NodeID) *logState {
 	placement := *l.tail().Placement
 	placement.Nodeset = lists.SortedUnion(placement.Nodeset, ids)

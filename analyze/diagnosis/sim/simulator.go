@@ -8,17 +8,21 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// maxWork limits one search of node failures to about a second. It can take a few seconds if it
-// predicts nodesets that must span zones or regions: see isAlways. A unit of work is one look at
-// the state of a node or link. All single failures of a healthy cluster take about 300 units per
-// partition.
+// maxWork limits the work of one search through node failures, so that the search takes about a
+// second. It can take a few seconds if it predicts nodesets that must span zones or regions: see
+// isAlways.
+//
+// A unit of work is one access to the state of a node or link. Simulating every single failure of a
+// healthy cluster takes about 300 units per partition.
 const maxWork = 1 << 25
 
-// partWork is the work of evaluating one part, apart from its looks at nodes, and that of copying
-// one node into a scenario.
+// partWork is the fixed work, in the units of maxWork, of evaluating one Part. It does not include
+// the accesses to nodes, which are counted separately. Copying one node into a scenario costs the
+// same.
 const partWork = 32
 
-// contenderWork is the work of selecting and checking one predicted nodeset, for each contender.
+// contenderWork is the work, in the units of maxWork, that each contender adds to selecting and
+// checking one predicted nodeset.
 const contenderWork = 4
 
 // A Budget counts the work of one search of node failures. The zero value is unspent.
@@ -73,13 +77,13 @@ type Simulator struct {
 	// log servers is not indexed.
 	indexedFailures int
 	singleLosses    map[cluster.NodeID]Loss
-	// checksRoles is set if there is no partition table, so that only the roles of the remaining
-	// nodes show whether the partitions stop.
+	// checksRoles is set if the capture has no partition table. The partitions cannot be simulated
+	// then, and only the roles of the remaining nodes indicate whether they become unavailable.
 	checksRoles bool
 }
 
-// A probe observes which nodes the queries of a scenario look at, and counts their work. A nil
-// probe observes nothing.
+// A probe records which nodes the queries of a scenario access, and counts the work of those
+// queries. A nil probe records nothing.
 type probe struct {
 	work int // in the units of maxWork
 	// nodes collects indexes into ClusterEvidence.NodeStates while isRecording is set.
@@ -97,7 +101,7 @@ func (p *probe) lookAt(node int) {
 	}
 }
 
-// charge accounts for work that a query does apart from its looks at nodes.
+// charge adds to p.work. It is for the work that a query does in addition to accessing nodes.
 func (p *probe) charge(work int) {
 	if p != nil {
 		p.work += work
@@ -182,8 +186,10 @@ func (s *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	return loss.withEffects(effects)
 }
 
-// effectsOfLostRoles returns an effect on the partition of each log if the scenarios after may lack
-// a worker or an ingress. It returns nil if the partitions themselves are simulated.
+// effectsOfLostRoles estimates the effect of a failure on the partitions if the capture has no
+// partition table. The argument holds the scenarios after the failure. If they may lack a worker or
+// an ingress, the result has one effect for the partition of each log. Otherwise it is nil. It is
+// also nil if there is a partition table, because the partitions are then simulated individually.
 func (s *Simulator) effectsOfLostRoles(after Scenarios) (effects []Effect) {
 	if !s.checksRoles {
 		return nil

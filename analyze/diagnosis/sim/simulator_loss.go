@@ -18,8 +18,9 @@ type Loss struct {
 	Voters int `json:"-"`
 	// Logs are no longer writable.
 	Logs []cluster.LogID `json:"logs,omitempty"`
-	// Partitions become unavailable. Without a partition table, the ids are those of Logs, or of
-	// all logs if no worker or no ingress remains.
+	// Partitions lists the partitions that become unavailable. If the capture has no partition table,
+	// they are derived from the logs: the partitions of Logs or, if no worker or no ingress remains,
+	// the partitions of all logs.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 	// NewSegments is true if too few log servers are left for a new segment. That alone stops
 	// nothing.
