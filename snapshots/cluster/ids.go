@@ -179,6 +179,8 @@ func parseDecimal(digits string, limit uint64) (value uint64, ok bool) {
 // modified_at and tail_ts. The value 0 means that there is no timestamp. For any other value,
 // subtracting 1 yields the milliseconds since 2022-01-01 UTC in the upper 42 bits, and a counter in
 // the lower 22.
+//
+// Source: UniqueTimestamp in crates/clock/src/unique_timestamp.rs of Restate 1.6.0-dev.
 type HLC uint64
 
 const (

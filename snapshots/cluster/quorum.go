@@ -43,6 +43,9 @@ func Majority(voters int) int { return voters/2 + 1 }
 // Checker decides whether a set of nodes is a write quorum or an f-majority of one nodeset, under
 // one replication property. It gives the same answers as Restate's nodeset checker since 1.2, and
 // the tests compare both on 3,000 clusters. A Checker is immutable, and safe for concurrent use.
+//
+// Source: NodeSetChecker in crates/types/src/replication/checker.rs of Restate 1.6.0-dev.
+// WriteQuorum follows its method check_write_quorum, and FMajority follows check_fmajority.
 type Checker struct {
 	replication Replication
 	effective   []Member

@@ -44,6 +44,8 @@ type Replication struct {
 // separate the tokens. If a scope appears twice, its last factor counts. After each entry, the
 // factors read so far must be consistent: the factor of a larger scope must not exceed that of a
 // smaller scope.
+//
+// Source: crates/types/src/replication/replication_property.rs of Restate 1.6.0-dev.
 func ParseReplication(input string) (Replication, error) {
 	replication, err := parseReplication(input)
 	if err != nil {
@@ -160,6 +162,8 @@ type Location struct {
 // ParseLocation parses "region.zone", "region", "region." or the empty string, as Restate does
 // since 1.2. It ignores leading and trailing white space. A label must contain neither a space nor
 // a colon.
+//
+// Source: crates/types/src/locality/node_location.rs of Restate 1.6.0-dev.
 func ParseLocation(input string) (Location, error) {
 	region, zone, _ := strings.Cut(strings.TrimSpace(input), ".")
 	switch {

@@ -42,6 +42,9 @@ func (selection Selection) Possible() bool { return selection.Size > 0 }
 // copies of a record that may be placed in that domain. For example, with {node: 3, zone: 2}, it
 // takes at least two nodes from each zone that has as many. Restate does not spread the nodes over
 // the zones of a region: see Selection.MayBeRejected.
+//
+// Source: DomainAwareNodeSetSelector in crates/types/src/replication/nodeset_selector.rs of Restate
+// 1.5.6. Selection.Pick and nodesetSize follow the same file.
 func SelectNodeset(candidates []Member, replication Replication, target int) Selection {
 	candidates = Distinct(candidates)
 	copies := replication.Copies()
@@ -217,6 +220,9 @@ func nodesetSize(replication Replication, target int) int {
 // has one node for each copy, spread over zones and regions as the replication property requires.
 // The candidates must be the nodes with RoleWorker in the state WorkerActive (Restate 1.4 to 1.7).
 // Candidates that lack a location label at a constrained scope are skipped.
+//
+// Source: BalancedSpreadSelector in crates/types/src/replication/balanced_spread_selector.rs of
+// Restate 1.6.0-dev.
 func SelectReplicas(candidates []Member, replication Replication) Selection {
 	var selection Selection
 	var located []Member

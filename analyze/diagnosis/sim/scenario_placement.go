@@ -76,6 +76,9 @@ func selectorAmong(candidates []cluster.Member, replication cluster.Replication,
 // are selected first. Each penalty outweighs all smaller ones together. The two largest model
 // Restate's preference for the sequencer's node and for the members of the previous nodeset. The
 // two smallest break ties: see isAlways.
+//
+// Source: the top-priority node and the preferred nodes in
+// crates/types/src/replication/nodeset_selector.rs of Restate 1.5.6.
 const (
 	otherLocationPenalty = 1 << iota
 	supportsClaimPenalty
