@@ -164,9 +164,9 @@ func FormatPosIn(options page.Options, dir string, at *text.Position) string {
 	return FormatPos(new(PosIn(options, dir, *at)))
 }
 
-// PosIn returns at with dir before the name of its file, so that an editor can open the position.
-// It returns at unchanged if that is in no file, or if options forbid a path that leaves the
-// working directory.
+// PosIn returns the given position with the capture's directory dir in front of its file name, so
+// that an editor can open it. It returns the position unchanged if it does not point into a file,
+// or if dir lies outside the working directory and options.IsReadLocally is not set.
 func PosIn(options page.Options, dir string, at text.Position) text.Position {
 	dir = path.Clean(dir)
 	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())
