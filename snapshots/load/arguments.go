@@ -14,7 +14,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// locate resolves a path argument to a directory or a file. An archive counts as a directory.
+// locate resolves a path argument to the location of a directory or a file. An archive counts as a
+// directory, and the path may continue inside it. Standard input and pipes are buffered in memory.
 func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
 		in, err := readStream(stdinName, f.stdin, maxStdinSize)
@@ -55,8 +56,9 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	return loc, true, nil
 }
 
-// absolutePath is like filepath.Abs. If the working directory was entered through a symbolic link, it
-// takes a leading ".." for the parent of the link's target, as the operating system does.
+// absolutePath returns the absolute form of the path arg. It differs from filepath.Abs if the
+// working directory was entered through a symbolic link: a leading ".." then means the parent of
+// the link's target, as it does for the operating system.
 func absolutePath(arg string) (string, error) {
 	absolute, err := filepath.Abs(arg)
 	if err != nil || !strings.HasPrefix(filepath.Clean(arg), "..") {
@@ -73,7 +75,8 @@ func absolutePath(arg string) (string, error) {
 // addressPattern matches the address of a node, with or without a scheme.
 var addressPattern = text.LazyRegexp(`^https?://|^[\w.-]+:\d{4,5}/?$`)
 
-// NodeURL returns arg with a scheme if it looks like the address of a node, and otherwise "".
+// NodeURL returns arg as a URL if it looks like the address of a node, such as "host:5122". It adds
+// "http://" if the scheme is missing. It returns "" for any other argument.
 func NodeURL(arg string) string {
 	if !addressPattern().MatchString(arg) {
 		return ""
@@ -93,8 +96,9 @@ func addressError(arg string) error {
 	}
 }
 
-// splitArchivePath splits a path at its first element that is a regular file. rest is the path
-// inside that archive, or "." if the whole path exists on disk.
+// splitArchivePath splits a path that may continue inside an archive. For "a.tar/prod", it returns
+// the file "a.tar", the rest "prod", and the FileInfo of "a.tar". If the whole path exists on disk,
+// file is arg and rest is ".".
 func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err error) {
 	info, err = os.Stat(arg)
 	if err == nil {
@@ -112,8 +116,11 @@ func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err erro
 	return file, rest, info, nil
 }
 
-// resolveFile returns the location that a path through a regular file leads to: the file itself,
-// its content if it is compressed, or the path rest inside it if it is an archive.
+// resolveFile resolves a path argument that leads to or through a regular file. loc is the location
+// of that file, and the file system contains it under its base name.
+//
+// For an ordinary file, the result is the file itself, and rest must be ".". For a compressed file,
+// it is the decompressed content. For an archive, it is the path rest inside the archive.
 func resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
 	name := path.Base(loc.absPath)
 	contents, single, err := archives.NewFS(file).OpenArchive(name)

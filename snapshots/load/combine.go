@@ -8,8 +8,9 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// combine returns the captures at and below dir. own is the capture that dir is, or nil, and below
-// are the captures in its subfolders.
+// combine returns the final list of captures at and below dir, after joining the parts that belong
+// to one cluster, such as the data directories of several nodes. own is the capture in dir itself,
+// or nil if dir is not a capture. below lists the captures that were found in its subfolders.
 func (s *search) combine(dir *folder, own *candidate, below []*candidate) []*candidate {
 	isNamedDirectory := dir == s.root && !dir.isArchive && !s.isRecursive
 	switch {
@@ -27,8 +28,10 @@ func (s *search) combine(dir *folder, own *candidate, below []*candidate) []*can
 	return below
 }
 
-// attach adds the evidence in the subfolders of dir to capture, which is at dir. It leaves out
-// subfolders that lead to one of the captures others, to which their evidence may belong.
+// attach adds the server logs, bucket listings, partition snapshots and node lists in the
+// subfolders of dir to the capture at dir. A server configuration there is recorded as skipped.
+// attach ignores each subfolder that contains one of the other captures, because its evidence may
+// belong to that capture.
 func (s *search) attach(capture *candidate, dir *folder, others []*candidate) {
 	hasCapture := make(map[string]bool)
 	for _, other := range others {
@@ -51,8 +54,10 @@ func (s *search) attach(capture *candidate, dir *folder, others []*candidate) {
 	}
 }
 
-// adoptOnlyStore moves a copy of a metadata store from below into capture, if there is no
-// other copy, and no other capture in the same subfolder. It returns the remaining captures.
+// adoptOnlyStore makes a copy of a metadata store, which was found as one of the captures below, a
+// part of the given capture. It does so only if there is no second copy, either below or in the
+// capture, and if the subfolder with the copy contains no other capture. It returns the captures
+// below that remain separate.
 func (s *search) adoptOnlyStore(capture *candidate, below []*candidate) []*candidate {
 	copies := lists.Filter(below, func(other *candidate) bool { return other.kind == roleStore })
 	if len(copies) != 1 {
@@ -68,7 +73,7 @@ func (s *search) adoptOnlyStore(capture *candidate, below []*candidate) []*candi
 	return rest
 }
 
-// absorb adds other, a capture below c, to c.
+// absorb adds the files and the gaps of other, a capture in a subfolder of c, to c.
 func (c *candidate) absorb(other *candidate) {
 	c.kind = max(c.kind, other.kind)
 	c.files = append(c.files, other.files...)
@@ -84,7 +89,8 @@ func (s *search) isCopiedBucket(dir *folder, below []*candidate) bool {
 		len(s.withRole(s.freeFiles(dir.folders...), roleRepository, roleSnapshotData)) > 0
 }
 
-// isOneClusterOnDisk reports whether captures are a single store, or are all RocksDB databases.
+// isOneClusterOnDisk reports whether the given captures look like the stored data of one cluster:
+// either a single copy of a metadata store, or nothing but RocksDB databases.
 func isOneClusterOnDisk(captures []*candidate) bool {
 	if len(captures) == 1 && captures[0].kind == roleStore {
 		return true
@@ -92,8 +98,8 @@ func isOneClusterOnDisk(captures []*candidate) bool {
 	return len(captures) > 0 && lists.All(captures, func(c *candidate) bool { return c.kind == roleDatabase })
 }
 
-// merge returns a single capture at dir that consists of parts, which are all captures below dir,
-// and of the evidence around them.
+// merge joins the given parts, which are all the captures below dir, into a single capture at dir.
+// It also adds the files in dir and the evidence in its subfolders.
 func (s *search) merge(dir *folder, parts []*candidate) []*candidate {
 	capture := &candidate{loc: dir.location}
 	for _, part := range parts {
@@ -105,7 +111,9 @@ func (s *search) merge(dir *folder, parts []*candidate) []*candidate {
 	return []*candidate{capture}
 }
 
-// unwrap descends from dir through folders that have only one subfolder, and stops above capture.
+// unwrap skips the wrapper directories of an archive. Starting at dir, it descends as long as there
+// is only one subfolder, not counting __MACOSX, and the capture lies below that subfolder. It
+// returns the folder at which it stops.
 func unwrap(dir *folder, capture *candidate) *folder {
 	folders := lists.Filter(dir.folders, func(sub *folder) bool { return sub.name() != "__MACOSX" })
 	if len(folders) != 1 || !strings.HasPrefix(capture.loc.dir, folders[0].dir+"/") {
@@ -114,8 +122,10 @@ func unwrap(dir *folder, capture *candidate) *folder {
 	return unwrap(folders[0], capture)
 }
 
-// splitDumps returns capture, which is at dir, unless several files in dir are status dumps. Then
-// each dump is a capture, and so are the remaining files if they include a document or a store.
+// splitDumps splits the capture at dir if dir contains several status dumps (the output of
+// `restatectl status --dump`). Each dump then becomes a capture, and the remaining files form
+// another if they include a document or a store. With fewer than two dumps, it returns only the
+// given capture.
 func (s *search) splitDumps(capture *candidate, dir *folder) (captures []*candidate) {
 	isDump := func(f *file) bool { return f.role == roleDump && path.Dir(f.path) == dir.dir }
 	for _, f := range lists.Filter(dir.files, isDump) {

@@ -22,24 +22,26 @@ import (
 var errCapturesBelow = errors.New("is not a capture, but has captures below it")
 
 // An Expansion is the result of Loader.Expand. It keeps the archives open that Expand had to
-// decompress for the first path, so the caller must continue with one call of Find or List.
+// decompress for the first path, so the caller must continue with exactly one call of Find or List.
 type Expansion struct {
 	// Paths has one path argument for each argument of Expand.
 	Paths  []string
 	finder *finder
 }
 
-// Find is Loader.Find for e.Paths.
+// Find locates the captures at e.Paths, as Loader.Find does.
 func (e Expansion) Find() ([]CaptureRef, error) { return e.finder.find(e.Paths) }
 
-// List is Loader.List for e.Paths.
+// List locates the captures at e.Paths, as Loader.List does.
 func (e Expansion) List() ([]CaptureRef, error) { return e.finder.findLazily(e.Paths) }
 
-// Expand replaces each of args that is a directory and not a capture itself, but has captures below
-// it, with the path argument DIR/.... It leaves any other argument unchanged.
+// Expand lets the user pass a parent directory of captures without writing DIR/.... It replaces
+// each argument that is not a capture itself, but is a directory with captures below it, by the
+// recursive form DIR/.... Any other argument is left unchanged.
 //
-// That includes a directory with an input of its own that the search would skip, such as a failed
-// export. The captures below it may be old ones, so Find returns an error for that directory.
+// A directory is also left unchanged if it contains an input of its own that a recursive search
+// would skip, such as a failed export. The captures below it may be old ones, so Find returns an
+// error for that directory.
 func (l Loader) Expand(args ...string) Expansion {
 	expansion := Expansion{Paths: slices.Clone(args), finder: l.newFinder()}
 	for i, arg := range args {
@@ -65,13 +67,14 @@ func (l Loader) Expand(args ...string) Expansion {
 	return expansion
 }
 
-// hasOnlyCapturesBelow reports whether Find would reject dir with errCapturesBelow. The candidates
-// of its search serve nothing else, because it takes each unopened archive for a capture.
+// hasOnlyCapturesBelow reports whether dir is not a capture itself, but has captures below it, so
+// that Find would reject it with errCapturesBelow. The captures that this search finds cannot be
+// reused, because the search assumes that each unopened archive is a capture.
 func (f *finder) hasOnlyCapturesBelow(dir location) bool {
 	listing := &search{finder: f, root: &folder{location: dir}}
 	inMetadata := listing.freeFiles(listing.subfolders(listing.root, metadataDir)...)
 	if slices.ContainsFunc(slices.Concat(listing.root.files, inMetadata), hasExportName) {
-		return false // the usual capture, which is not worth a second search
+		return false // an ordinary export, which need not be searched twice
 	}
 	f.deferAfter = 1 // further packed exports do not change the answer
 	s, found := f.search(dir, false)
@@ -82,16 +85,18 @@ func (f *finder) hasOnlyCapturesBelow(dir location) bool {
 	return errors.Is(err, errCapturesBelow)
 }
 
-// SearchRoot returns the absolute, slash-separated path that the path argument arg names, in the
-// form of CaptureRef.FullName. isSearch is true if arg ends in "/...", which is not in the path.
+// SearchRoot returns the absolute, slash-separated path of the path argument arg, which can be
+// compared with CaptureRef.FullName. If arg ends in "/...", that suffix is removed and isSearch is
+// true.
 func SearchRoot(arg string) (absolute string, isSearch bool) {
 	dir, isSearch := cutEllipsis(arg)
 	absolute, _ = absolutePath(dir) // without a working directory, Find fails too
 	return filepath.ToSlash(absolute), isSearch
 }
 
-// notACaptureError returns the *PathError for a root of the search that is a directory and not a
-// capture. below are the captures below it.
+// notACaptureError returns the *PathError for a directory argument that is not a capture itself.
+// below lists the captures that were found below it. If the directory contains a file that the user
+// may have meant to check, the error describes that file. Otherwise it wraps errCapturesBelow.
 func (s *search) notACaptureError(below []*candidate) error {
 	example := s.suggestNewest(below)
 	files := slices.Clone(s.root.files)
@@ -116,9 +121,12 @@ func (s *search) notACaptureError(below []*candidate) error {
 	return &PathError{Err: errCapturesBelow, Hint: "name one of them" + example}
 }
 
-// suggestNewest returns ", such as PATH" for the only one of captures, or for the newest by the dates
-// in their names. It returns "" if the names do not tell, or if the root has a later entry, which
-// may be an export that failed. A gate may pass on an older export, and refuse the newest.
+// suggestNewest returns the text ", such as PATH" for a hint. PATH is the only one of the given
+// captures, or the newest according to the dates in their names.
+//
+// It returns "" if the names do not identify the newest capture, or if the searched directory has
+// an entry with a later date, which may be a failed export. An older export must not be suggested,
+// because a command such as upgrade may pass on it although it would refuse the newest.
 func (s *search) suggestNewest(captures []*candidate) string {
 	timeOf := func(name string) time.Time {
 		parsed, _ := dated.Parse(name) // zero without a date
@@ -135,8 +143,9 @@ func (s *search) suggestNewest(captures []*candidate) string {
 	return wording.If(isCertain, ", such as "+QuoteArg(newest.loc.displayPath))
 }
 
-// describeOwnInput returns a predicate, such as "is a server configuration", if f may be what the
-// user meant to check although it is not part of any capture. Otherwise it returns "".
+// describeOwnInput describes a file that is not part of any capture, but may be what the user meant
+// to check. The result follows the file's name in a message, for example "is a server
+// configuration". It is "" for any other file.
 func (s *search) describeOwnInput(f *file) string {
 	if f.isTaken {
 		return ""
@@ -152,8 +161,9 @@ func (s *search) describeOwnInput(f *file) string {
 	return ""
 }
 
-// isFailedText reports whether f is a text file with what a failed command leaves: an error in its
-// first line, or nothing. Unlike in a JSON file, other prose is no sign of a failure.
+// isFailedText reports whether f is a text file that looks like the output of a failed command: its
+// first line contains an error message, or it is empty and has the extension .txt or .out. Other
+// prose does not count, although it would in a JSON file (see isFailedOutput).
 func (s *search) isFailedText(f *file) bool {
 	extension := path.Ext(f.path)
 	if !slices.Contains([]string{".txt", ".out", ""}, extension) {

@@ -72,7 +72,8 @@ type extraction struct {
 	err       error
 }
 
-// add loads source as the file name. It does nothing for a repeated name, or after an error.
+// add loads source and appends it to e.files under the given name. It does nothing if that name was
+// added before, or if an earlier call failed.
 func (e *extraction) add(name string, source *text.Source) {
 	if e.isAdded[name] || e.err != nil {
 		return
@@ -90,7 +91,8 @@ func (e *extraction) add(name string, source *text.Source) {
 // addStoredDocument adds a document from a store under the name that its export would have.
 func (e *extraction) addStoredDocument(document *documents.Document) {
 	name := "metadata/" + document.Key() + ".json"
-	// the capture has a file with the same document, or with an error message in its place
+	// The name is taken if the capture has a file with the same document, or with an error message in
+	// its place.
 	if e.isAdded[name] {
 		name = "metadata/stored/" + document.Key() + ".json"
 	}

@@ -22,18 +22,23 @@ type Loader struct {
 	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered in
 	// memory. "-" can be used only once, and has no special meaning if Stdin is nil.
 	Stdin io.Reader
-	// Progress, if not nil, counts what is read from disk, also later through the captures' FS.
+	// Progress, if not nil, counts the bytes that are read from disk, both during the search and later
+	// through CaptureRef.FS.
 	Progress *Progress
-	// Output, if not nil, is the file to which a shell has redirected the report. A search omits it
-	// while it is empty, because it would look like a failed export.
+	// Output, if not nil, is the file to which a shell has redirected the report. A search ignores
+	// that file while it is empty, because it would look like a failed export.
 	Output fs.FileInfo
-	// OnUnpacked, if not nil, is called during the search of a directory with many captures, for full
-	// captures that are alone in their archives. The archive is still open, so reading the capture
-	// does not decompress it again. The callee may do that on another goroutine, and must then call
-	// Release. The search returns the capture too, under a longer name if its name is not unique.
+	// OnUnpacked, if not nil, lets the caller read a capture while the search still has its archive
+	// open, so that the archive is decompressed only once. It is called for a full capture that is the
+	// only capture in its archive, but only once the search has found captures in more than one
+	// directory or archive.
+	//
+	// The function may read the capture on another goroutine, and must call Release afterwards. The
+	// capture is also among the results of the search, under a longer name if its name turns out not
+	// to be unique.
 	OnUnpacked func(CaptureRef)
-	// OnTestdata, if not nil, is called for each directory named testdata that a search skips, possibly
-	// more than once. dir continues the path argument as it was given.
+	// OnTestdata, if not nil, is called for each directory named testdata that a search skips,
+	// possibly more than once. dir begins with the path argument as the user gave it.
 	OnTestdata func(dir string)
 }
 
@@ -42,21 +47,23 @@ type Loader struct {
 //
 //   - Loose files, which hold metadata documents, SQL tables or other restatectl output, together
 //     form one capture, named after their common directory. If two of them contain the same
-//     document, they yield no capture and an error that wraps ErrDuplicateDocument. The same
-//     holds if one of them replaces a file of the same name in the folder of another.
+//     document, they yield no capture and an error that wraps ErrDuplicateDocument. The same holds
+//     if they mix two exports: for example, prod/nodes_config.json and staging/bifrost_config.json,
+//     if prod has a bifrost_config.json of its own.
 //   - Any other file, such as a status dump, a store or a server configuration, is one capture.
 //   - A pipe from a shell's process substitution (/dev/fd/N) is buffered and treated like a file.
-//   - A directory is one capture if a file in it or under its metadata subdirectory contains a
-//     Restate metadata document, even a malformed one, or is named like one, or has saved tables of
-//     the nodes or the logs. Source code does not count. The files under the
-//     other export subdirectories (config, logs, restatectl, snapshots, sql) then belong to it too.
-//     So do stores: files in the directory itself, files under its subdirectories etcd, bucket and
-//     object-store, and the databases of Restate nodes and etcd members whose data directory it is
-//     or contains. A directory with nothing but one store somewhere below it is also a capture.
-//   - Subdirectories of any other name belong to a capture if they hold partition snapshots, bucket
-//     listings, server logs, its only metadata store, or pp_epoch documents and no others. A
-//     directory whose subdirectories hold one store and partition snapshots is a capture. Other
-//     evidence is recorded as a gap.
+//   - A directory is one capture if a file in it, or under its subdirectory metadata, contains a
+//     Restate metadata document (even a malformed one), is named like such a document, or contains
+//     saved tables of the nodes or the logs. Source code does not count. A directory with nothing
+//     but one store somewhere below it is also a capture, and so is a directory whose
+//     subdirectories hold one store and partition snapshots.
+//   - The capture in a directory includes the files under the other export subdirectories (config,
+//     logs, restatectl, snapshots, sql). It includes the stores in the directory itself and under
+//     its subdirectories etcd, bucket and object-store. It also includes the databases of a Restate
+//     node or etcd member, if the directory is or contains their data directory.
+//   - A subdirectory of any other name belongs to the capture if it holds partition snapshots,
+//     bucket listings, server logs, the capture's only metadata store, or pp_epoch documents and no
+//     other documents. Other evidence in it is recorded as a gap.
 //   - A directory in which the archive of `restate-lint capture` was extracted stands for its
 //     subdirectory "capture".
 //   - An archive (tar, zip, gzip or Zstandard; see package archives) is treated like a directory,
@@ -76,10 +83,9 @@ type Loader struct {
 // Archives inside a directory appear as directories of the same name. Compressed files appear under
 // their name without the compression extension.
 //
-// The captures are deduplicated and sorted by name, and those of a dated series by time.
-// A capture's name is that of its file or
-// directory, or its path below the DIR of DIR/..., preceded by as many parent directories as it
-// takes to make it unique.
+// The captures are deduplicated and sorted by name. Captures whose names differ only in a date are
+// sorted by time. A capture is named after its file or directory, or, for DIR/..., by its path
+// below DIR. Parent directories are prepended until the name is unique.
 //
 // Reading a capture keeps its archives in memory until CaptureRef.Release.
 //
@@ -133,7 +139,7 @@ func (f *finder) addPath(arg string) error {
 	if err != nil {
 		return err
 	}
-	if len(f.captures) > 0 { // only the archives of the first capture stay open until it is read
+	if len(f.captures) > 0 { // only the first capture keeps its archives open until it is read
 		defer releaseArchives(loc.fsys)
 	}
 	if isDir {
@@ -152,8 +158,8 @@ func (f *finder) addPath(arg string) error {
 	return nil
 }
 
-// searchDir adds the capture that the directory or archive at loc is. If recursive is set, it adds
-// every capture at or below loc.
+// searchDir searches the directory or archive at loc, and records the single capture that it stands
+// for. If recursive is set, it records every capture at or below loc instead.
 func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	searched, found := f.search(loc, recursive)
 	var only *candidate
@@ -178,7 +184,8 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	return nil
 }
 
-// noCaptureError explains why the search found nothing, or suggests what to do instead.
+// noCaptureError returns the error for a search that found no capture. The error reports the damage
+// of an archive, or else includes a hint on what to do instead.
 func (s *search) noCaptureError() error {
 	err := &PathError{Err: errNoDocument, Hint: snapshots.ExportHint, IsEmpty: s.root.damage == nil}
 	mayBeHandwritten := func(f *file) bool { return path.Ext(f.path) == ".json" || documents.IsYAML(f.path) }
@@ -194,8 +201,10 @@ func (s *search) noCaptureError() error {
 	return err
 }
 
-// onlyCapture returns the capture among found that the root of the search stands for, with a gap
-// for the evidence that it leaves out. It returns a *PathError unless there is exactly one.
+// onlyCapture selects, from the captures that were found, the one that a path argument without
+// "/..." stands for. That is the directory itself, the only capture in an archive, or the extracted
+// output of the capture script. Everything that the selected capture leaves out is recorded in it
+// as a gap. onlyCapture returns a *PathError unless exactly one capture qualifies.
 func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	matches := lists.Filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
 	onDisk := lists.Filter(found, func(c *candidate) bool { return c.loc.isOnDisk() })
@@ -203,7 +212,8 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	case len(matches) > 0: // the root itself is a capture
 	case s.root.isArchive:
 		matches = found
-	case len(onDisk) == 1 && onDisk[0].loc.dir == scriptArchiveDir: // extracted, possibly beside its archive
+	// The archive of the capture script was extracted here, and may still lie beside the result.
+	case len(onDisk) == 1 && onDisk[0].loc.dir == scriptArchiveDir:
 		matches = onDisk
 		found = lists.Filter(found, func(c *candidate) bool { return !s.isExtractedFrom(onDisk[0], c) })
 	default:
@@ -226,8 +236,9 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	return only, nil
 }
 
-// skipSurroundings records in only that it leaves out the other captures among found, and the
-// evidence outside of its directory.
+// skipSurroundings records gaps for the input that will not be read once onlyCapture has selected a
+// capture: the other captures that were found, and the evidence outside the selected capture's
+// directory. The gaps are added to the selected capture.
 func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 	for _, other := range found {
 		if other != only {
@@ -252,9 +263,10 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 	}
 }
 
-// capturesWithoutMetadata returns what can be checked if the search found no metadata: each server
-// configuration in its root, or else the partition snapshots, which may be all that remains of a
-// cluster that lost every disk.
+// capturesWithoutMetadata returns the captures to check if the search found no metadata. Each
+// server configuration directly in the searched directory becomes a capture. If there is none, the
+// partition snapshots form one capture, because they may be all that remains of a cluster that lost
+// every disk.
 func (s *search) capturesWithoutMetadata() (found []*candidate) {
 	for _, f := range s.withRole(s.root.files, roleConfig) {
 		found = append(found, singleFileCandidate(s.root, f))

@@ -16,7 +16,8 @@ import (
 
 // A PathError reports why a path argument, or a path found below it, could not be used.
 type PathError struct {
-	// Path is the argument as given, extended by the elements below it if Depth is positive.
+	// Path is the argument as the user gave it. If Depth is positive, the path continues to the file
+	// or directory below that argument that could not be used.
 	Path string
 	Err  error
 	// Depth is the number of elements of Path below the start of the search. It is 0 for a path
@@ -49,7 +50,8 @@ func (e *PathError) Name() string {
 // Unwrap returns Err.
 func (e *PathError) Unwrap() error { return e.Err }
 
-// A finder accumulates the captures and errors of one search.
+// A finder accumulates the captures and errors of one call of Find, List or Collect, across all its
+// path arguments.
 type finder struct {
 	stdin      io.Reader                // nil if absent or already consumed
 	progress   *Progress                // may be nil
@@ -61,16 +63,18 @@ type finder struct {
 	errs       *multierror.Error
 	reported   map[string]bool // messages in errs, for deduplication
 
-	places int // directories and archives on disk in which captures were found
-	// deferAfter is the number of places after which packed exports are left unopened, or 0 to open
-	// them all. See search.canDefer.
+	// places counts the directories and archives on disk in which captures were found.
+	places int
+	// deferAfter is the value of places from which on archives that look like exports are left
+	// unopened. If it is 0, all archives are opened. See search.canDefer.
 	deferAfter int
 	// probed is a directory whose archives Loader.Expand has left open for this search, or zero.
 	probed location
-	// fileNames maps each name in CaptureRef.Files to itself. The captures of a fleet have the same
-	// names, and share their memory.
+	// fileNames interns the names in CaptureRef.Files. Many captures have files with the same names,
+	// which then share their memory.
 	fileNames map[string]string
-	// beforeRelease, if not nil, may read the files of a folder before the search forgets them.
+	// beforeRelease, if not nil, is called before the search releases a folder. Collect uses it to
+	// read the server logs in the folder while its archive is still open.
 	beforeRelease func(*search, *folder)
 }
 

@@ -42,7 +42,7 @@ const (
 	stdinName = "stdin"
 )
 
-// maxStdinSize is the most that is buffered of standard input or of a pipe, in bytes.
+// maxStdinSize is the maximum number of bytes that are buffered from standard input or from a pipe.
 const maxStdinSize = 1 << 30
 
 // A streamFS is a file system with one file, which holds the buffered content of standard input or
@@ -52,7 +52,8 @@ type streamFS struct {
 	content []byte
 }
 
-// readStream buffers in as a file called name. It fails if in has more than limit bytes.
+// readStream reads the stream to its end, and returns a file system that contains the data as a
+// file with the given name. It returns an error if the stream is longer than limit bytes.
 func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
 	content, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err == nil && int64(len(content)) > limit {

@@ -27,8 +27,9 @@ var roleOfClass = map[evidence.FileClass]fileRole{
 // identifyingReaders lets a search of many files reuse the buffer of one evidence.Reader.
 var identifyingReaders = sync.Pool{New: func() any { return evidence.NewReader("") }}
 
-// identifyText returns the role of a file that is no part of a store, and a key for each document
-// in it that a capture can contain only once. isNamed is set if the file is a path argument.
+// identifyText classifies a file that is not part of a store by head, the beginning of its content.
+// It returns the file's role, and the keys of those documents in it that a capture may contain only
+// once. isNamed is set if the user passed the file as a path argument.
 func identifyText(source *text.Source, head []byte, isNamed bool) (fileRole, []string) {
 	reader := identifyingReaders.Get().(*evidence.Reader)
 	defer identifyingReaders.Put(reader)
@@ -37,8 +38,9 @@ func identifyText(source *text.Source, head []byte, isNamed bool) (fileRole, []s
 }
 
 // IsEvidence reports whether the file at path is an archive, or has content that belongs in a
-// capture: a document, a table, a store, a server configuration or a server log. It is false
-// for a report, and for a path that is missing or is not a regular file.
+// capture: a document, a table, a store, a server configuration or a server log. Commands use it to
+// avoid overwriting such a file with their output. It returns false for a report, and for a path
+// that is missing or is not a regular file.
 func IsEvidence(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 		return false

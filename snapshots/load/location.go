@@ -20,8 +20,8 @@ type location struct {
 	argument    int    // see CaptureRef.Argument
 }
 
-// rootLocation returns the location of a path argument, without its file system. absPath is only a
-// name for standard input and pipes.
+// rootLocation returns the location of a path argument. The caller must set its file system. For
+// standard input and pipes, absPath is a name such as "stdin" instead of a path.
 func rootLocation(absPath, displayPath string) location {
 	return location{dir: ".", absPath: absPath, namePath: absPath, displayPath: displayPath}
 }
@@ -31,7 +31,7 @@ func isAtOrBelow(name, dir string) bool {
 	return dir == "." || name == dir || strings.HasPrefix(name, dir+"/")
 }
 
-// isOnDisk reports whether loc is in no archive.
+// isOnDisk reports whether loc lies outside any archive.
 func (loc location) isOnDisk() bool { return loc.archivePath == "" }
 
 // place returns the absPath of the outermost archive that contains loc, or else that of loc.
@@ -67,7 +67,8 @@ func (loc location) child(name string) location {
 	return loc
 }
 
-// relative returns name, a path in the location's file system, relative to the location.
+// relative converts name, a path in the location's file system, to a path relative to the location.
+// The result begins with ".." if name lies outside the location.
 func (loc location) relative(name string) string {
 	up := ""
 	for dir := loc.dir; dir != "."; dir = path.Dir(dir) {
@@ -82,7 +83,8 @@ func (loc location) relative(name string) string {
 	return up + name
 }
 
-// entryToward is like relative, but ends after the first element that is not "..".
+// entryToward returns the first directory entry on the way from loc to the path name. For example,
+// if the relative path is "a/b/c", it returns "a", and if it is "../x/y", it returns "../x".
 func (loc location) entryToward(name string) string {
 	elements := strings.Split(loc.relative(name), "/")
 	first := slices.IndexFunc(elements, func(element string) bool { return element != ".." })

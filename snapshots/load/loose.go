@@ -25,8 +25,9 @@ type looseFile struct {
 	classification
 }
 
-// collectIfLoose reports whether the file at loc, which is classified as c, is a part of a capture,
-// and if so appends it to f.looseFiles, unless an earlier argument named the same path.
+// collectIfLoose reports whether the file at loc is a loose file, that is, only a part of a
+// capture. It decides by the file's classification c. It appends a loose file to f.looseFiles,
+// unless an earlier argument had the same path.
 func (f *finder) collectIfLoose(loc location, c classification) bool {
 	looseRoles := []fileRole{roleDocument, roleOutput, roleNodeList, roleListing, roleRepository}
 	hasLooseRole := slices.Contains(looseRoles, c.role)
@@ -60,8 +61,8 @@ func (f *finder) addLooseCapture() {
 	f.addCapture(loc, capture, 1)
 }
 
-// joinLooseFiles returns an unnamed capture of several files, whose paths in it are relative to
-// their common directory.
+// joinLooseFiles returns the capture that consists of the given files, without a name. Its Files
+// are relative to the common directory of the loose files.
 func joinLooseFiles(looseFiles []looseFile) CaptureRef {
 	capture := CaptureRef{isLoose: true}
 	for _, file := range looseFiles {
@@ -100,10 +101,11 @@ func (f *finder) reportDuplicateDocument() bool {
 	return false
 }
 
-// reportMixedExports records an error and returns true if a document among f.looseFiles replaces a
-// file of the same name and kind in the folder of another. For example, a CI job that passes only
-// the changed files may pair prod/nodes_config.json with staging/bifrost_config.json, which would
-// leave prod/bifrost_config.json unchecked.
+// reportMixedExports records an error and returns true if f.looseFiles mix the documents of two
+// exports. That is the case if one file's folder contains a document that was not passed, and a
+// document of the same name and kind was passed from another folder. For example, a CI job that
+// passes only the changed files may pair prod/nodes_config.json with staging/bifrost_config.json,
+// which would leave prod/bifrost_config.json unchecked.
 //
 // A document under another name, or from a pipe, may join any export. That is how a user tries an
 // edited copy.

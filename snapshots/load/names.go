@@ -17,8 +17,8 @@ type namedCapture struct {
 	nameLen      int      // number of trailing elements that form the name
 }
 
-// addCapture records the capture at loc, whose name has at least nameLen path elements. If the same
-// location was found before, the longer of the two names wins.
+// addCapture records the capture at loc. Its name will consist of at least the last nameLen
+// elements of its path. If the same location was found before, the longer of the two names wins.
 func (f *finder) addCapture(loc location, capture CaptureRef, nameLen int) {
 	withoutVolume := loc.namePath[len(filepath.VolumeName(loc.namePath)):]
 	elements := strings.FieldsFunc(withoutVolume, func(r rune) bool { return r == '/' })
@@ -61,8 +61,8 @@ func (f *finder) makeNamesUnique() {
 	}
 }
 
-// sortedCaptures ends the search, and returns the captures with unique names, sorted by name, and
-// those of a dated series by time.
+// sortedCaptures ends the search, and returns the captures with unique names. They are sorted by
+// name, except that captures whose names differ only in a date are sorted by time.
 func (f *finder) sortedCaptures() []CaptureRef {
 	f.makeNamesUnique()
 	for _, named := range f.captures {

@@ -32,8 +32,9 @@ func (c CaptureRef) IsPlainExport() bool {
 	return !slices.ContainsFunc(c.Files, isCopied) && !isPartOfCopy(filepath.Clean(realPath(c.Path)))
 }
 
-// isPartOfCopy reports whether the directory dir belongs to a full capture or to a data directory,
-// although the files that are read from it do not show that.
+// isPartOfCopy reports whether the directory dir is a subdirectory of a full capture, or is a
+// node's data directory or lies directly in one. It examines dir and its parent on disk, because
+// the files of the capture do not reveal this.
 func isPartOfCopy(dir string) bool {
 	parent := filepath.Dir(dir)
 	_, err := os.Stat(filepath.Join(parent, documents.CaptureRecordFile))
@@ -41,7 +42,8 @@ func isPartOfCopy(dir string) bool {
 	return isInFullCapture || isNodeDir(dir) || isNodeDir(parent)
 }
 
-// isNodeDir reports whether the directory dir has the cluster marker and a database of a node.
+// isNodeDir reports whether dir is the data directory of a node: it contains the cluster marker
+// file and one of a node's databases.
 func isNodeDir(dir string) bool {
 	if _, err := os.Stat(filepath.Join(dir, documents.MarkerFile)); err != nil {
 		return false
@@ -59,7 +61,8 @@ func (c CaptureRef) EvidencePaths() []string {
 	return append(c.inputFiles(), lists.Map(c.Gaps(), func(gap documents.Gap) string { return string(gap.Source) })...)
 }
 
-// inputFiles returns those of c.Files that contribute to a report, if only an error.
+// inputFiles returns the files of c that affect its report. These include unreadable files and
+// failed exports, which contribute only an error.
 func (c CaptureRef) inputFiles() []string {
 	return lists.Filter(c.Files, func(name string) bool {
 		class := classify(c.FS, name, false)

@@ -31,7 +31,8 @@ func (p *Progress) add(name string, bytes int) {
 	}
 }
 
-// open opens the file at path with the given flags. Its reads count towards p, under name.
+// open opens the file at path with the given flags. The bytes that are read from it are added to p,
+// and Current reports the file under the given name.
 func (p *Progress) open(name, path string, flags int) (fs.File, error) {
 	f, err := os.OpenFile(path, flags, 0)
 	switch {

@@ -9,17 +9,17 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A RepeatDetector recognizes an export that has the same files as the one before it, without
-// parsing either. The zero value is ready to use.
+// A RepeatDetector recognizes an export whose files are identical to those of the previous export,
+// so that the caller need not parse it. The zero value is ready to use.
 type RepeatDetector struct {
 	previous CaptureRef
 	contents [][]byte // of previous.Files; nil if they have not been loaded
 }
 
 // IsRepeat reports whether c equals the capture of the previous call, byte for byte, so that Read
-// would return the same apart from the name. It returns false for a capture with damage, with more
-// than 16 MiB, or with files other than JSON. It reads no file unless both captures have a date in
-// their names, and the file names agree.
+// would return the same result apart from the name. It returns false for a capture that has gaps
+// (see CaptureRef.Gaps), more than 16 MiB, or files other than JSON. It also returns false, without
+// reading any file, unless both captures have a date in their names and the same file names.
 func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	before := *r
 	*r = RepeatDetector{previous: c}
@@ -37,7 +37,8 @@ func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	return slices.EqualFunc(r.contents, before.contents, bytes.Equal)
 }
 
-// loadExport returns the content of each of c.Files, or nil if IsRepeat does not compare c.
+// loadExport returns the content of each of c.Files, for IsRepeat to compare. It returns nil if a
+// file is not JSON or cannot be read, if the files exceed maxBufferedBytes, or if c has gaps.
 func (c CaptureRef) loadExport() (contents [][]byte) {
 	if slices.ContainsFunc(c.Files, func(name string) bool { return path.Ext(name) != ".json" }) {
 		return nil

@@ -20,13 +20,14 @@ import (
 // search, if the file's path does not decide where it belongs, and otherwise by CaptureRef.open.
 type fileRole uint8
 
-// The roles from roleStore on make a directory a capture, and are in ascending order of precedence.
+// The roles of files. A file with roleStore or a later role makes its directory a capture. Those
+// roles are declared in ascending order of precedence; see search.kindOf.
 const (
 	unclassified       fileRole = iota
 	roleOther                   // any other file; the reader decides whether to use it
 	roleOutput                  // other output of restatectl, such as a SQL table or a failed export
 	roleNodeList                // see evidence.NodeListFile
-	roleNearbyNodeList          // the same in a folder below a capture: see evidence.Reader.ReadNearbyNodeList
+	roleNearbyNodeList          // a node list in a subfolder; see evidence.Reader.ReadNearbyNodeList
 	roleConfig                  // configures or deploys a server
 	roleLog                     // the log of a server
 	roleListing                 // lists the objects of a bucket
@@ -40,7 +41,7 @@ const (
 	roleDatabasePart            // named like a file of RocksDB, but no proof of a database
 	roleStore                   // an etcd database, output of etcdctl, or an object of a metadata bucket
 	roleDatabase                // identifies its directory as a RocksDB database
-	roleDocument                // has a metadata document, or a table that mirrors one
+	roleDocument                // contains a metadata document, or a table with the same content
 	roleDump                    // a status dump, which is a capture by itself
 )
 
@@ -84,7 +85,8 @@ var (
 	errFailedDump   = errors.New("named like a status dump, but empty or not JSON")
 )
 
-// roleByPath returns the role of a file that need not be opened, and otherwise unclassified.
+// roleByPath returns the role of a file if its path alone determines that role. Otherwise it
+// returns unclassified, and the file must be opened.
 func roleByPath(name string) fileRole {
 	switch {
 	case path.Base(name) == minIOFileName:
@@ -97,7 +99,8 @@ func roleByPath(name string) fileRole {
 	return unclassified
 }
 
-// unreadableRoles maps the roles of files that only stand in for evidence to their errors.
+// unreadableRoles lists the roles of files that take the place of evidence but cannot be read, with
+// the error to report for each.
 var unreadableRoles = map[fileRole]error{
 	roleLFSPointer: errLFSPointer, roleEncrypted: errEncrypted, roleAlteredArchive: archives.ErrAltered,
 }
@@ -133,9 +136,13 @@ func isPlaceholder(entry fs.DirEntry) bool {
 	return strings.HasPrefix(entry.Name(), ".") || strings.HasPrefix(strings.ToUpper(entry.Name()), "README")
 }
 
-// isAlteredArchive is archives.IsAltered for source, which starts with head. Any amount of output may
-// precede an archive, so a file with the name of one is searched as far as text is read. Other
-// files, and software packages, are examined in full when they are read as text.
+// isAlteredArchive reports whether source is an archive that was corrupted by preceding output or
+// by a text conversion (see archives.IsAltered). Software packages do not count. head is the
+// beginning of the file.
+//
+// Any amount of output may precede an archive, so a file that is named like an archive is searched
+// in full, provided that it does not exceed evidence.MaxTextSize. Other files, and software
+// packages, are examined in full later, when they are read as text.
 func isAlteredArchive(source *text.Source, head []byte) bool {
 	name := string(source.Name)
 	hasArchiveName := archives.TrimExtensions(name) != name
@@ -145,8 +152,9 @@ func isAlteredArchive(source *text.Source, head []byte) bool {
 	return archives.IsAltered(name, head) && !archives.IsSoftwarePackage(name, head)
 }
 
-// roleBySignature returns the role of source, a file of fsys that starts with head, if it is one of
-// unreadableRoles or belongs to a store. It returns roleOther for a file that must be read as text.
+// roleBySignature recognizes, by its name and its first bytes (head), a file of fsys that needs
+// special handling: a part of a store, a store summary, or a file with one of unreadableRoles. It
+// returns roleOther for any other file, which must be read as text.
 func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 	name := string(source.Name)
 	switch {
@@ -175,11 +183,12 @@ type classification struct {
 	err  error    // why the file, which may be or contain a capture, cannot be read
 	// isSingleValue is set for a path argument that holds one value of a store.
 	isSingleValue bool
-	// isFailedOutput is the result of the function of that name.
+	// isFailedOutput is set for a JSON file that is empty, null or an error message.
 	isFailedOutput bool
 }
 
-// classify examines the start of the file name in fsys. named is set for a path argument.
+// classify determines the role of the file name in fsys from its path and the beginning of its
+// content. named is set if the user passed the file as a path argument.
 func classify(fsys fs.FS, name string, named bool) classification {
 	if r := roleByPath(name); r != unclassified {
 		return classification{role: r}
@@ -230,9 +239,9 @@ func hasDumpName(name string) bool {
 	return strings.HasPrefix(path.Base(name), dumpFilePrefix) && path.Ext(name) == ".json"
 }
 
-// isFailedOutput reports whether the file name, which starts with head, is named like JSON and has
-// what a failed export leaves: nothing, null, or an error message. That message may also come from
-// the shell, kubectl or a proxy.
+// isFailedOutput reports whether a file looks like the result of a failed export: its name ends in
+// ".json", and head, the beginning of its content, is empty, null or an error message. That message
+// may also come from the shell, kubectl or a proxy.
 func isFailedOutput(name string, head []byte) bool {
 	if path.Ext(name) != ".json" {
 		return false
@@ -241,11 +250,13 @@ func isFailedOutput(name string, head []byte) bool {
 	return len(content) == 0 || string(content) == "null" || errorMessagePattern().Match(content)
 }
 
-// errorMessagePattern matches how prose, colored text and HTML begin, and JSON cannot.
+// errorMessagePattern matches the beginning of prose, colored text or HTML. Valid JSON does not
+// begin in this way.
 var errorMessagePattern = text.LazyRegexp(`^(?:[<\x1b]|/?[A-Za-z][\w/.-]*[: ])`)
 
-// mayBeText reports whether the file name, whose signature gave it the role r, is worth reading as
-// text. named is set for a path argument, whose name decides nothing.
+// mayBeText reports whether a file for which roleBySignature returned r should also be examined as
+// text. named is set if the user passed the file as a path argument. Such a file is examined even
+// if it is named like a part of a database.
 func mayBeText(r fileRole, name string, named bool) bool {
 	if named {
 		return r == roleOther || r == roleDatabasePart
@@ -254,8 +265,9 @@ func mayBeText(r fileRole, name string, named bool) bool {
 	return r == roleOther && path.Ext(name) != ".wal"
 }
 
-// sniff returns source, a file of fsys, and its first documents.SniffSize bytes. If the file is
-// compressed although its name does not say so, both results have the decompressed content.
+// sniff returns source, a file of fsys, together with its first documents.SniffSize bytes. If the
+// file is compressed although its name has no such extension, sniff returns the decompressed file
+// and its first bytes instead.
 func sniff(fsys fs.FS, source *text.Source) (_ *text.Source, head []byte) {
 	head = source.Head(documents.SniffSize)
 	if !archives.IsCompressed(head) {
@@ -274,8 +286,9 @@ func sniff(fsys fs.FS, source *text.Source) (_ *text.Source, head []byte) {
 	return decompressed, decompressed.Head(documents.SniffSize)
 }
 
-// hasDocumentName reports whether the name of a file makes its directory a capture, even if the
-// file is empty or damaged.
+// hasDocumentName reports whether a file is named like a metadata document, such as
+// nodes_config.json, or like the saved table of live nodes. Such a name makes the file's directory
+// a capture, even if the file is empty or damaged.
 func hasDocumentName(name string) bool {
 	isExportOrObject := path.Ext(name) == ".json" || path.Ext(name) == ""
 	isDocument := isExportOrObject && documents.IsDocumentFileName(name)

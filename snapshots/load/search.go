@@ -30,11 +30,12 @@ type candidate struct {
 	kind    fileRole // the role with the highest precedence among files
 	files   []*file
 	skipped []documents.Gap // evidence near the capture that is not among files
-	// secondCaptures is empty unless the path argument stands for this capture alone.
+	// secondCaptures are the other captures that the search found and skips. The list is empty unless
+	// the path argument stands for this capture alone.
 	secondCaptures []secondCapture
 
-	// names and roles replace files when the candidate is settled. See CaptureRef.Files and
-	// CaptureRef.roles.
+	// search.settle replaces the field files by names and roles, which need less memory. They become
+	// CaptureRef.Files and CaptureRef.roles.
 	names []string
 	roles map[string]fileRole
 	// isUnopened is set if the candidate stands for an archive that CaptureRef.Open will search.
@@ -45,7 +46,8 @@ type candidate struct {
 // may become a part of a capture above it.
 func (c *candidate) isFinal() bool { return c.kind >= roleDocument }
 
-// search returns the captures at and below the directory or archive loc.
+// search searches the directory or archive at loc. It returns the state of the search, and the
+// captures that it found at and below loc.
 func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) {
 	s := &search{finder: f, root: &folder{location: loc, isArchive: !loc.isOnDisk()}, isRecursive: isRecursive}
 	return s, s.visit(s.root, false)
@@ -72,7 +74,7 @@ func (s *search) role(entry *file) fileRole {
 	return entry.role
 }
 
-// withRole returns those of files that have one of roles.
+// withRole returns the files whose role is one of the given roles. It classifies them if necessary.
 func (s *search) withRole(files []*file, roles ...fileRole) []*file {
 	return lists.Filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
 }
@@ -80,9 +82,9 @@ func (s *search) withRole(files []*file, roles ...fileRole) []*file {
 // visit returns the captures at and below dir. isInCapture is set if a folder above dir is a
 // capture.
 //
-// It decides on dir before its subfolders, because a capture takes folders such as metadata, which
-// would otherwise count as captures of their own. It combines the results afterwards, because only
-// then is it known whether a store below dir is the only one.
+// It decides whether dir is a capture before it visits the subfolders, because a capture includes
+// folders such as metadata, which would otherwise count as captures of their own. It combines the
+// results afterwards, because only then is it known whether a store below dir is the only one.
 func (s *search) visit(dir *folder, isInCapture bool) []*candidate {
 	own := s.ownCapture(dir, isInCapture)
 	if own != nil || isInCapture {
@@ -106,10 +108,13 @@ func (s *search) visit(dir *folder, isInCapture bool) []*candidate {
 	return found
 }
 
-// ownCapture returns the capture that dir is, or nil. That depends on the content of every archive
-// in dir, and how an archive is searched depends on whether dir is a capture. To open each archive
-// only once, ownCapture guesses the answer from the file names, and discards the searches if it was
-// wrong.
+// ownCapture returns the capture in dir itself, or nil if dir is not a capture. It also searches
+// the archives in dir.
+//
+// The two tasks depend on each other: the content of the archives can make dir a capture, and
+// archives are searched differently inside a capture. To open each archive only once, ownCapture
+// guesses from the file names whether dir is a capture. If the guess was wrong, it discards the
+// results for the archives.
 func (s *search) ownCapture(dir *folder, isInCapture bool) *candidate {
 	if !dir.isOnDisk() {
 		return s.captureAt(dir)
@@ -158,7 +163,9 @@ func (s *search) isDataDir(dir *folder) bool {
 	return hasDatabase && !s.hasExports(dir)
 }
 
-// captureAt returns the capture that dir is, with the files that their paths assign to it, or nil.
+// captureAt returns the capture at dir, or nil if dir is not a capture. The capture includes the
+// files in dir, and the subfolders that belong to a capture because of their names or their layout.
+// Evidence in other subfolders is added later, by combine.
 func (s *search) captureAt(dir *folder) *candidate {
 	folders := s.subfolders(dir, definingDirs...)
 	files := s.etcdDatabase(dir)
@@ -181,8 +188,9 @@ func (s *search) captureAt(dir *folder) *candidate {
 	return capture
 }
 
-// isEpochFolder reports whether dir is a plain folder whose only documents are epoch metadata.
-// There is one such document for each partition, so export scripts tend to keep them apart.
+// isEpochFolder reports whether dir is a directory without subfolders whose only documents are
+// epoch metadata (pp_epoch). There is one such document for each partition, so export scripts tend
+// to put them into a folder of their own.
 func (s *search) isEpochFolder(dir *folder) bool {
 	if dir.isTaken || dir.isArchive || len(s.list(dir).folders) > 0 {
 		return false
@@ -218,10 +226,13 @@ func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 	}
 }
 
-// kindOf returns the role with the highest precedence among files. It checks the names first,
-// because that needs no I/O. A name such as nodes_config without an extension counts only after the
-// content, because it may be an object of a bucket. If that content is not recognized, the name
-// still makes a capture, so that a failed export is reported.
+// kindOf returns the role with the highest precedence among the given files, which decides whether
+// they form a capture.
+//
+// It first looks for a name such as nodes_config.json, because that needs no I/O. A name without an
+// extension, such as nodes_config, is considered only after the content, because the file may be an
+// object of a bucket. If the content is not recognized, that name still yields roleDocument, so
+// that a failed export is reported.
 func (s *search) kindOf(files []*file) (kind fileRole) {
 	if slices.ContainsFunc(files, hasExportName) {
 		return roleDocument
@@ -242,7 +253,8 @@ func (s *search) kindOf(files []*file) (kind fileRole) {
 // bucket.
 func hasExportName(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
 
-// hasExports reports whether the names in dir show that it has exported documents of its own.
+// hasExports reports whether dir contains a subfolder named metadata, or a file that is named like
+// an exported document.
 func (s *search) hasExports(dir *folder) bool {
 	return len(s.subfolders(dir, metadataDir)) > 0 || slices.ContainsFunc(dir.files, hasExportName)
 }
@@ -252,8 +264,8 @@ func (s *search) etcdDatabase(dir *folder) []*file {
 	return s.filesNamed(s.folderAt(dir, "member/snap"), "db")
 }
 
-// dropUnreadDatabases removes those folders from dir that are databases of a node, and are not
-// read.
+// dropUnreadDatabases removes from dir.folders the databases of a node that the loader does not
+// read, so that they are not searched.
 func (s *search) dropUnreadDatabases(dir *folder) {
 	belongsToNode := len(s.filesNamed(dir, documents.MarkerFile)) > 0 || len(s.subfolders(dir, nodeDatabaseDirs...)) > 0
 	dir.folders = slices.DeleteFunc(dir.folders, func(sub *folder) bool {
@@ -269,7 +281,7 @@ func (s *search) isUnreadDatabase(dir *folder) bool {
 	return isUnreadDatabaseName(dir.name()) && len(s.filesNamed(dir, "CURRENT")) > 0
 }
 
-// take adds those of files to c that belong to no capture yet.
+// take adds the given files to c, except for those that already belong to a capture.
 func (c *candidate) take(files []*file) {
 	for _, f := range files {
 		if !f.isTaken {
@@ -290,8 +302,9 @@ func (s *search) takeFolders(capture *candidate, folders ...*folder) {
 	}
 }
 
-// takeFiles adds the files directly in dir to capture. An unreadable file whose name does not tie
-// it to capture may be another capture, and is left for reportUnreadable.
+// takeFiles adds the files directly in dir to the capture. It omits an unreadable file unless its
+// name suggests that it belongs to the capture, because the file may be another capture, such as a
+// damaged archive. reportUnreadable reports such a file later.
 func (s *search) takeFiles(capture *candidate, dir *folder) {
 	capture.take(lists.Filter(dir.files, func(f *file) bool {
 		if documents.IsDocumentFileName(f.path) || documents.TableForFile(f.path) != "" {
@@ -312,9 +325,12 @@ func (c *candidate) skip(name, reason string) {
 	}
 }
 
-// reportUnreadable reports every file and folder that may hold a capture but cannot be read. If the
-// argument stands for the single capture only, what lies outside that capture becomes a gap in it.
-// Everything else becomes an error.
+// reportUnreadable reports every file and folder that may hold a capture but cannot be read, and
+// returns whether it recorded any error.
+//
+// If the path argument stands for a single capture, the parameter only is that capture, and an
+// unreadable path outside it becomes a gap in it instead of an error. Otherwise only is nil, and
+// every unreadable path is an error.
 func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 	for _, found := range s.findUnreadable() {
 		loc := s.root.child(s.root.relative(found.path))
@@ -346,7 +362,7 @@ func (s *search) findUnreadable() (found []unreadablePath) {
 		if dir.err != nil {
 			found = append(found, unreadablePath{path: dir.dir, err: dir.err, isInCapture: dir.isTaken})
 		} else if dir.damage != nil && dir != s.root && !dir.isTaken && !dir.hasTakenFile() {
-			// A capture reports the damage of the archives from which it has files.
+			// If a capture has files from a damaged archive, CaptureRef.Gaps reports the damage instead.
 			found = append(found, unreadablePath{path: dir.dir, err: dir.damage})
 			return false
 		}
@@ -356,7 +372,8 @@ func (s *search) findUnreadable() (found []unreadablePath) {
 	return found
 }
 
-// findUnreadableFiles is findUnreadable for the files directly in dir.
+// findUnreadableFiles returns the unreadable files directly in dir that belong to no capture. It
+// also returns dir itself if that looks like a failed export.
 func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 	failedOutputs := 0
 	for _, f := range lists.Filter(dir.files, isFree) {
@@ -384,13 +401,14 @@ func (f *folder) hasTakenFile() bool {
 		slices.ContainsFunc(f.folders, (*folder).hasTakenFile)
 }
 
-// depth returns the number of elements by which the name of loc extends that of the search's root.
+// depth returns how many path elements loc lies below the root of the search, judging by their
+// namePath.
 func (s *search) depth(loc location) int {
 	return strings.Count(strings.TrimPrefix(loc.namePath, strings.TrimSuffix(s.root.namePath, "/")), "/")
 }
 
-// settle replaces the files of capture by their names, in lexical order, and by the roles that are
-// known.
+// settle frees capture.files, and keeps only what a CaptureRef needs: the sorted paths of the files
+// in capture.names, and the roles that are known so far in capture.roles.
 func (s *search) settle(capture *candidate) {
 	capture.names = slices.Grow(capture.names, len(capture.files))
 	for _, entry := range capture.files {
@@ -410,7 +428,7 @@ func (s *search) settle(capture *candidate) {
 	capture.files = nil
 }
 
-// capture settles c and returns it as a CaptureRef.
+// capture converts c to a CaptureRef, which has no name yet.
 func (s *search) capture(c *candidate) CaptureRef {
 	if c.isUnopened {
 		return CaptureRef{loc: c.loc, deferred: new(s.root.location)}

@@ -14,18 +14,19 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A secondCapture lies below a path argument that stands for another capture, so it is not read.
-// `cp -r export prod` leaves one if prod exists.
+// A secondCapture is a capture that is not read, because it lies below a path argument that stands
+// for another capture. For example, `cp -r export prod` creates prod/export if prod already exists.
 type secondCapture struct {
 	loc      location
-	argument string // as the user gave it
+	argument string // the path argument, as the user gave it
 	gap      documents.Gap
 	// isUnreadable is set if the capture cannot be read as an argument of its own either.
 	isUnreadable bool
 }
 
-// skipCapture records that only, for which the root of the search stands, leaves out second. It
-// sets the argument and the gap of second. name and reason are as for candidate.skip.
+// skipCapture appends second to only.secondCaptures, where only is the capture that the path
+// argument stands for. It fills in second.argument, and sets second.gap from the given relative
+// path and reason.
 func (s *search) skipCapture(only *candidate, second secondCapture, name, reason string) {
 	second.argument = s.root.displayPath
 	second.gap = documents.SkippedInput(text.Untrusted(name), reason)
@@ -46,9 +47,10 @@ func (u unreadablePath) looksLikeCapture() bool {
 // read.
 var unsupportedArchivePattern = text.LazyRegexp(`(?i)\.(?:(?:tar|json)\.(?:xz|bz2|lz4)|txz|tbz2?|7z|rar)$`)
 
-// isExtractedFrom reports whether the capture extracted is an unpacked copy of packed: packed is in
-// an archive, and each of its JSON files is in extracted too. Only the start of each file is
-// compared, because that has the time of the capture or the version of the document.
+// isExtractedFrom reports whether the first capture is an unpacked copy of the second. That is the
+// case if packed lies in an archive, and each of its JSON files also exists in extracted. Only the
+// beginning of each file is compared, because it contains the time of the capture or the version of
+// the document.
 func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 	if packed.loc.isOnDisk() {
 		return false
@@ -63,7 +65,9 @@ func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 	})
 }
 
-// secondCaptureHint names the arguments that select c, the only one of c.secondCaptures, or all.
+// secondCaptureHint returns advice for a capture that contains other captures. It tells the user
+// which arguments select all captures, the inner capture if there is only one, or c alone.
+// c.secondCaptures must not be empty.
 func (c CaptureRef) secondCaptureHint() string {
 	inner := c.secondCaptures[0]
 	forOuter := "move the inner one away"
@@ -82,8 +86,9 @@ func (c CaptureRef) secondCaptureHint() string {
 // maxFileArguments limits the files that a hint lists one by one.
 const maxFileArguments = 4
 
-// fileArguments returns shell words that name the files of c. It returns "" if the files would not
-// form the same capture, with the same name.
+// fileArguments returns quoted shell arguments that select the files of c one by one, or by a
+// wildcard if there are many. It returns "" if those arguments would not yield the same capture,
+// with the same name.
 func (c CaptureRef) fileArguments() string {
 	if !c.IsPlainExport() {
 		return ""

@@ -13,9 +13,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A StoreCache serves a caller that reads the captures of one search more than once. It keeps what
-// was decoded from their data directories, because replaying a write-ahead log can take seconds,
-// whereas the result has only metadata and no log records. It is safe for concurrent use.
+// A StoreCache speeds up a caller that reads the captures of one search more than once. It caches
+// the stores that were decoded from data directories. Replaying a write-ahead log can take seconds,
+// whereas the result is small: it contains only metadata and no log records. A StoreCache is safe
+// for concurrent use.
 type StoreCache struct {
 	// MaxBytes limits the memory of all results. The cache does not keep a result that would exceed
 	// it, and evicts none. With 0, it keeps nothing.
@@ -25,16 +26,18 @@ type StoreCache struct {
 	usedBytes atomic.Int64
 }
 
-// A scanKey identifies the input of a scan by its location, and its file names separated by NUL.
+// A scanKey identifies a cached result by the location of the capture and the names of the scanned
+// files, which are separated by NUL.
 type scanKey struct{ absPath, files string }
 
-// Read returns the same as the function Read. Results for one capture may share their stores, which
-// the caller must not modify.
+// Read parses a capture as the function Read does, but reuses cached stores. Several results for
+// one capture may therefore share their stores, which the caller must not modify.
 func (c *StoreCache) Read(capture CaptureRef) (*evidence.Capture, error) {
 	return readWithCache(capture, c, func(*text.Source) {})
 }
 
-// scan returns the stores among files, which belong to capture. A nil cache keeps nothing.
+// scan reads the stores in the given files of the capture. It uses the cache only if the files
+// include a write-ahead log. c may be nil, which disables caching.
 func (c *StoreCache) scan(capture CaptureRef, files []string) storescan.Result {
 	isWAL := func(name string) bool { return path.Ext(name) == ".log" && isStoreFileName(name) }
 	if c == nil || capture.loc.absPath == "" || !slices.ContainsFunc(files, isWAL) {
@@ -46,7 +49,8 @@ func (c *StoreCache) scan(capture CaptureRef, files []string) storescan.Result {
 		return result
 	}
 	result := storescan.Read(capture.FS, files...)
-	// Some damage in an archive shows only while a file is read, so the next scan must meet it too.
+	// Some damage in an archive is only detected while a file is read. The result is then not cached,
+	// so that the next scan detects the damage too.
 	if len(archiveReadErrors(capture.loc)) == 0 {
 		c.keepIfFits(key, result)
 	}

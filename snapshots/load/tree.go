@@ -17,9 +17,11 @@ import (
 
 // Limits on directory trees that may have nothing to do with Restate, in files and directories.
 const (
-	// maxUnrelatedEntries applies to each subdirectory of a capture that is named without "/...".
+	// maxUnrelatedEntries limits the size of each subdirectory of a capture, if the path argument does
+	// not end in "/...". See search.dropIfTooLarge.
 	maxUnrelatedEntries = 1000
-	// maxLinkedEntries applies to all that one path argument reaches through symbolic links.
+	// maxLinkedEntries limits the total number of entries that the search of one path argument lists
+	// through symbolic links.
 	maxLinkedEntries = 20_000
 )
 
@@ -94,8 +96,9 @@ func (s *search) list(dir *folder) *folder {
 	return dir
 }
 
-// isRedirectedOutput reports whether the file name in dir is Loader.Output, and is neither written
-// yet nor named like an input.
+// isRedirectedOutput reports whether the file name in dir is the file to which the report is
+// redirected (Loader.Output), so that the search should ignore it. It returns false if the file is
+// not empty, or is named like an input.
 func (s *search) isRedirectedOutput(dir *folder, name string) bool {
 	if s.output == nil || !dir.isOnDisk() || documents.IsInputFileName(name) {
 		return false
@@ -165,8 +168,8 @@ func realPath(dir string) string {
 	return strings.TrimSuffix(dir, "/") + "/"
 }
 
-// isNamed reports whether f has one of names. An archive also stands for the export directory after
-// which it is named.
+// isNamed reports whether the name of f is one of the given names. An archive that is named after
+// one of exportDirs counts as that directory: for example, logs.tar.gz matches "logs".
 func (f *folder) isNamed(names []string) bool {
 	name := f.name()
 	if f.isArchive && slices.Contains(exportDirs, archives.TrimExtensions(name)) {
@@ -178,7 +181,7 @@ func (f *folder) isNamed(names []string) bool {
 // isNamedLikePart reports whether the name of f makes it a part of a capture at its parent.
 func (f *folder) isNamedLikePart() bool { return f.isNamed(exportDirs) || f.isNamed(definingDirs) }
 
-// subfolders returns the folders in dir that have one of names.
+// subfolders returns the folders directly in dir whose names are among the given names.
 func (s *search) subfolders(dir *folder, names ...string) []*folder {
 	return lists.Filter(s.list(dir).folders, func(sub *folder) bool { return sub.isNamed(names) })
 }
@@ -224,8 +227,9 @@ func (s *search) freeFiles(folders ...*folder) (files []*file) {
 
 func isFree(f *file) bool { return !f.isTaken }
 
-// dropIfTooLarge empties dir if it has more than maxUnrelatedEntries entries. Those of databases
-// and buckets do not count, because their number grows with the cluster.
+// dropIfTooLarge excludes dir from the search if there are more than maxUnrelatedEntries entries in
+// and below it. It then drops the entries and sets dir.err. The files of databases and buckets do
+// not count, because their number grows with the cluster.
 func (s *search) dropIfTooLarge(dir *folder) {
 	count := 0
 	for queue := []*folder{dir}; len(queue) > 0 && count <= maxUnrelatedEntries; queue = queue[1:] {
