@@ -53,7 +53,8 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 		return append(parser.path, "--help"), nil
 	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, parser.command.Name):
 		positional = []string{defaultCaptures}
-		if isPipe(inv.Stdin) && parser.command.Name != "review" { // review reads its answers there
+		// review reads the user's answers from standard input, so a pipe is expected there.
+		if isPipe(inv.Stdin) && parser.command.Name != "review" {
 			inv.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 		}
 	}
@@ -83,7 +84,7 @@ type argumentParser struct {
 	path             []string     // the names that lead from root to command
 	commandsAndFlags []string
 	positional       []string
-	values           map[string]string // of the flags that take one value, by their long names
+	values           map[string]string // the value of each non-repeatable flag, by its long name
 	wantsHelp        bool
 	errs             *multierror.Error // the errors after which parsing can continue
 }
@@ -95,7 +96,8 @@ func (p *argumentParser) takeWord() string {
 	return word
 }
 
-// parseWord parses the next word. It returns an error if the words after it cannot be parsed.
+// parseWord consumes the next word of the command line. It returns an error only if parsing cannot
+// continue. Other errors are collected in p.errs.
 func (p *argumentParser) parseWord() error {
 	word := p.takeWord()
 	if canonical := flagAliases[word]; canonical != "" && findFlag(p.command, canonical) != nil {
@@ -120,7 +122,8 @@ func (p *argumentParser) parseWord() error {
 	return nil
 }
 
-// impliesCheck reports whether word is a capture that stands in the place of the command.
+// impliesCheck reports whether word is the path of a capture where a command is expected, as in
+// "restate-lint prod". Such a command line runs check.
 func (p *argumentParser) impliesCheck(word string) bool {
 	expectsCommand := p.command == p.root && p.positional == nil
 	namesCommand := p.root.Command(word) != nil || word == "help"
@@ -134,8 +137,8 @@ func (p *argumentParser) enterCommand(name string) {
 	p.commandsAndFlags = append(p.commandsAndFlags, name)
 }
 
-// parseFlag parses the flag word, and takes the next word if that is its value. The error is as for
-// parseWord.
+// parseFlag parses word as a flag. If the flag's value is the next word, it consumes that word too.
+// Like parseWord, it returns an error only if parsing cannot continue.
 func (p *argumentParser) parseFlag(word string) error {
 	flag := findFlag(p.command, word)
 	name, value, hasValue := strings.Cut(word, "=")
@@ -163,14 +166,15 @@ func (p *argumentParser) parseFlag(word string) error {
 	return nil
 }
 
-// isFlagOfSubcommand reports whether any command below parent has the flag word.
+// isFlagOfSubcommand reports whether word is a flag of any command below parent.
 func isFlagOfSubcommand(parent *cli.Command, word string) bool {
 	return slices.ContainsFunc(parent.Subcommands, func(sub *cli.Command) bool {
 		return findFlag(sub, word) != nil || isFlagOfSubcommand(sub, word)
 	})
 }
 
-// defaultCaptures names every capture in the current directory and its subdirectories.
+// defaultCaptures is the argument of check and the golden commands if none is given. It selects
+// every capture in the current directory and its subdirectories.
 const defaultCaptures = "./..."
 
 // addFlag adds name=value to the flags. The value of a listFlag is split at commas, and the flag is
@@ -186,8 +190,9 @@ func (p *argumentParser) addFlag(flag cli.Flag, name, value string) {
 	}
 }
 
-// recordValue adds an error if flag takes one value, and already has another. urfave/cli would
-// silently keep the last.
+// recordValue records the value of a flag that cannot be repeated. If the flag was already given
+// with a different value, it adds an error to p.errs, because urfave/cli would silently keep the
+// last value.
 func (p *argumentParser) recordValue(flag cli.Flag, value string) {
 	if repeatable, ok := flag.(cli.DocGenerationSliceFlag); ok && repeatable.IsSliceFlag() {
 		return
@@ -215,19 +220,19 @@ func looksLikeFlag(argument string) bool {
 	return len(argument) > 1 && argument[0] == '-' && argument[1] != '/'
 }
 
-// flagSynonyms maps the name of a flag that other tools have to the flag to suggest, for commands
-// that have the latter but not the former.
+// flagSynonyms maps flag names that are common in other tools to the equivalent flag of this
+// program. The error for an unknown flag suggests that equivalent if the command supports it.
 var flagSynonyms = map[string]string{
 	"out": "output", "silent": "quiet", "verbose": "all", "exclude": "skip",
 	"disable": "skip", "ignore": "skip", "golden": "dir", "goldens": "dir",
 }
 
-// goldenWords are parts of the flags and commands with which other tools compare and update golden
-// files.
+// goldenWords occur in the names of the flags and commands with which other tools compare and
+// update golden files. See goldenHint.
 var goldenWords = []string{"golden", "baseline", "expect", "accept", "approve", "bless", "update", "compare"}
 
-// goldenHint returns a line that leads to the golden commands, after a line break, if one of words
-// contains one of goldenWords. Otherwise it returns "".
+// goldenHint returns a hint that points to the golden commands if any of the words that the user
+// typed contains one of goldenWords. The hint begins with a line break. Otherwise it returns "".
 func goldenHint(words ...string) string {
 	typed := strings.Join(words, " ")
 	isGuess := slices.ContainsFunc(goldenWords, func(word string) bool { return strings.Contains(typed, word) })

@@ -10,4 +10,9 @@
 // code of the invocation, or return an error that carries an exit code.
 //
 // Independent errors are collected in a *multierror.Error, and each is printed as its own message.
+//
+// The comments use these terms. To raise the exit code is to set it, unless the current code takes
+// precedence. A dated series is a set of captures whose names differ only in a date. A prohibition
+// is an instruction about what the operator must not do, which reports print after "Meanwhile:". A
+// gate is a command that says whether a change, such as an upgrade, may go ahead.
 package commands

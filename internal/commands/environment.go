@@ -150,8 +150,8 @@ func usageErrors(prefix string, err error) error {
 	return errs.ErrorOrNil()
 }
 
-// formatMessage is fmt.Sprintf, except that it escapes control characters in error arguments, which
-// may contain line breaks from a capture.
+// formatMessage formats a message as fmt.Sprintf does, but escapes the control characters in
+// arguments of type error. An error may contain line breaks from a capture.
 func formatMessage(text string, args ...any) string {
 	filled := slices.Clone(args)
 	for i, arg := range args {

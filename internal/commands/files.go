@@ -51,7 +51,7 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// regularFileOf describes the regular file to which w writes. It returns nil for any other writer.
+// regularFileOf returns the FileInfo of w if w is a regular file, and nil for any other writer.
 func regularFileOf(w io.Writer) fs.FileInfo {
 	if file, ok := w.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
@@ -73,8 +73,10 @@ func checkOutsideCaptures(captures []load.CaptureRef, paths ...string) error {
 	return nil
 }
 
-// checkReportPaths is checkOutsideCaptures for reports and golden files. These may lie beside the
-// files of a plain export, unless their names would make them a part of it.
+// checkReportPaths returns a usage error if writing a report or a golden file to any of the given
+// paths would modify a capture. It is less strict than checkOutsideCaptures: the file may be
+// written into the directory of a plain export (see load.CaptureRef.IsPlainExport), unless its name
+// would make it a part of that export.
 func checkReportPaths(captures []load.CaptureRef, paths ...string) error {
 	if slices.ContainsFunc(lists.Map(paths, filepath.ToSlash), documents.IsInputFileName) {
 		return checkOutsideCaptures(captures, paths...)
@@ -92,9 +94,9 @@ func checkReportPaths(captures []load.CaptureRef, paths ...string) error {
 	return nil
 }
 
-// checkNotEvidence returns a usage error if an output at path would replace a golden file, the
-// configuration or evidence. In "check -o *.json", for example, the first export becomes the value
-// of the flag.
+// checkNotEvidence returns a usage error if writing to path would overwrite a golden file, a
+// configuration file of restate-lint, or a file that belongs in a capture. This happens easily: in
+// "check -o *.json", the first exported file becomes the value of -o.
 func checkNotEvidence(path string) error {
 	if isGoldenFile(path) {
 		return usageErrorf("%s is a golden file, and is not overwritten; choose another name for the output",
@@ -114,7 +116,8 @@ func isGoldenFile(path string) bool {
 	return documents.IsGoldenFile(source.Head(documents.SniffSize))
 }
 
-// A fileKey is equal for two descriptions of the same file, and seldom otherwise.
+// A fileKey is a cheap hash of an fs.FileInfo, such as its inode number. Different files can share
+// a key, so a match must be confirmed with os.SameFile.
 type fileKey uint64
 
 // An outputAncestor is an existing file or directory at or above an output path.
@@ -123,11 +126,12 @@ type outputAncestor struct {
 	info fs.FileInfo
 }
 
-// outputAncestors holds the ancestors of some output paths.
+// outputAncestors indexes the existing files and directories at or above some output paths, so that
+// checkOutside can look up each input among them.
 type outputAncestors map[fileKey][]outputAncestor
 
-// checkOutside returns a usage error if an output is at or below one of inputs, which belong to the
-// named capture.
+// checkOutside returns a usage error if an output path is, or lies below, one of the given inputs.
+// capture is the name of the capture to which the inputs belong, for the message.
 func (ancestors outputAncestors) checkOutside(capture string, inputs []fs.FileInfo) error {
 	for _, input := range inputs {
 		for _, output := range ancestors[keyOf(input)] {
@@ -178,7 +182,8 @@ func filesOnDisk(capture load.CaptureRef) []fs.FileInfo {
 	return append(files, statExisting(capture.Path, capture.Files)...)
 }
 
-// statExisting describes those of the slash-separated paths names that exist below dir.
+// statExisting returns the FileInfo of each named file that exists. The names are slash-separated
+// paths relative to dir.
 func statExisting(dir string, names []string) (files []fs.FileInfo) {
 	for _, name := range names {
 		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name))); err == nil {

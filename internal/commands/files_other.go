@@ -4,8 +4,8 @@ package commands
 
 import "io/fs"
 
-// keyOf returns the size of a regular file, and 0 for any other. The identity of a file is not
-// exposed on these systems.
+// keyOf returns the fileKey of a file: its size if it is a regular file, and otherwise 0. These
+// systems do not expose the identity of a file.
 func keyOf(info fs.FileInfo) fileKey {
 	if info.Mode().IsRegular() {
 		return fileKey(info.Size())

@@ -21,23 +21,27 @@ import (
 type newProblems struct {
 	style   page.Options
 	entries []*newProblem
-	// byTitle joins the equal problems of a fleet. bySeries joins those of a dated series, in which
-	// the numbers in a title change.
+	// byTitle and bySeries index the entries, so that equal problems share one entry. byTitle matches
+	// the problems of different clusters by their titles. bySeries matches those within a dated
+	// series, where the numbers in a title may change from one capture to the next.
 	byTitle, bySeries map[problemKey]*newProblem
-	captures          int // all that were added, with or without a golden file
+	captures          int // the number of calls of add, with or without a golden file
 }
 
-// A problemKey identifies the findings of a problem within a scope: a title, or a series.
+// A problemKey identifies an entry of newProblems. findings encodes the severity and the
+// fingerprints of the problem's findings. scope is the problem's title, or the name of the series
+// or capture.
 type problemKey struct{ findings, scope string }
 
-// A newProblem is a problem as printed for the first of the captures that have it.
+// A newProblem is one problem with the names of all captures that have it. Its text is rendered for
+// the first of these captures.
 type newProblem struct {
 	severity lint.Severity
 	text     string
 	captures []string
 }
 
-// collectNewProblems returns the problems of those comparisons that are new reports.
+// collectNewProblems collects the problems of the given comparisons that have no golden file yet.
 func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *newProblems {
 	problems := &newProblems{
 		style: style, byTitle: make(map[problemKey]*newProblem), bySeries: make(map[problemKey]*newProblem),
@@ -48,7 +52,8 @@ func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *
 	return problems
 }
 
-// add collects the unsuppressed errors and warnings of c, and its prohibition, if it is a new report.
+// add collects the unsuppressed errors and warnings of c, and its prohibition. If the capture
+// already has a golden file, add only counts it.
 func (n *newProblems) add(c *golden.Comparison) {
 	n.captures++
 	if c.Difference == nil || !c.IsNewReport {
@@ -66,14 +71,14 @@ func (n *newProblems) add(c *golden.Comparison) {
 			entry.severity, entry.text = problem.Severity, n.render(problem, c.Dir)
 		}
 	}
-	if c.Prohibition != "" && len(n.entries) > 0 { // without a severity, its entry follows the problems
+	if c.Prohibition != "" && len(n.entries) > 0 { // this entry has no severity, so it sorts last
 		meanwhile := page.Answer{BuildPage: func(p *page.Page) { report.AddMeanwhileParagraph(p, c.Prohibition) }}
 		n.record(c.Capture, c.Prohibition, "").text = n.style.Render(meanwhile)
 	}
 }
 
-// record adds the named capture to the entry for a problem, and returns that entry. A new entry has
-// no text yet.
+// record adds the named capture to the entry for the problem with the given identity and title, and
+// returns that entry. It creates the entry if necessary, and the caller must then set its text.
 func (n *newProblems) record(capture, identity, title string) *newProblem {
 	inSeries, inFleet := problemKey{identity, capture}, problemKey{identity, title}
 	if name, isDated := dated.Parse(capture); isDated {
@@ -91,7 +96,8 @@ func (n *newProblems) record(capture, identity, title string) *newProblem {
 	return entry
 }
 
-// render returns problem as a difference prints it. dir is as in statediff.Difference.
+// render formats a problem in the way that it appears in a list of differences, without the steps
+// of its repair. dir is the capture's directory, which precedes the file positions.
 func (n *newProblems) render(problem *analyze.Problem, dir string) string {
 	return n.style.Render(page.NewAnswer(problem, func(p *page.Page, problem *analyze.Problem) {
 		list := &report.ProblemList{Page: p, OmitsSteps: true, CaptureDir: dir}
@@ -112,7 +118,8 @@ func (n *newProblems) withoutProhibitions() *newProblems {
 	return &problems
 }
 
-// formatAccepted is like format, for reports that were written. It adds where to find the repair.
+// formatAccepted returns the section that lists the problems of newly written golden files,
+// followed by a pointer to their repair. It returns "" if there are no problems.
 func (n *newProblems) formatAccepted() string {
 	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
 	section := n.format(acceptedHeading)

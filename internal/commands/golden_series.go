@@ -9,18 +9,21 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// seriesChanges lets the text of "golden check" show each change of a dated series once, although
-// every later capture differs from the golden file too.
+// seriesChanges lets the text output of "golden check" print each change in a dated series only
+// once. Without it, a change would be repeated for every later capture, since those differ from the
+// golden file too.
 type seriesChanges struct {
-	// latest has the last comparison so far with each golden file, by Comparison.Golden.
+	// latest maps the path of each golden file to the most recent comparison with that file.
 	latest map[string]*golden.Comparison
-	// further has, by name, the captures whose predecessors differ from the same golden file. Each is
-	// compared as if those had been accepted.
+	// further contains a second comparison, by name, for each capture whose predecessor differs from
+	// the same golden file. That comparison assumes that the earlier captures were accepted, so it
+	// contains only the changes that are new in this capture.
 	further map[string]*golden.Comparison
 }
 
-// add records stored, the comparison of a dated capture with the store. rebased is the result of
-// goldenRun.rebase for it, and is not modified. The caller applies filter to stored.
+// add records the next capture of a dated series. stored is its comparison with the golden file on
+// disk, and rebased is the result of goldenRun.rebase for it. add applies filter to a copy of
+// rebased, and modifies neither comparison. The caller must apply filter to stored.
 func (s seriesChanges) add(stored, rebased *golden.Comparison, filter golden.ChangeFilter) {
 	if previous := s.latest[stored.Golden]; previous != nil && previous.State == golden.Different {
 		d := *rebased.Difference
@@ -32,7 +35,9 @@ func (s seriesChanges) add(stored, rebased *golden.Comparison, filter golden.Cha
 	s.latest[stored.Golden] = stored
 }
 
-// format is like formatChanges, without the changes that an earlier one of differing has shown.
+// format returns the changes of the given comparisons as formatChanges does, but omits the changes
+// that were already listed for an earlier capture of the same series. A closing paragraph for each
+// golden file counts the later captures that differ from it too.
 func (s seriesChanges) format(style page.Options, differing []*golden.Comparison) string {
 	var shown, later []*golden.Comparison
 	for _, c := range differing {

@@ -15,8 +15,9 @@ import (
 //go:embed help
 var helpFiles embed.FS
 
-// exportExample replaces the line "{export}" in a help text. It is in a Markdown file because a
-// search takes a text file with these documents for a capture, and documentation for none.
+// exportExample replaces the line "{export}" in a help text. The example quotes metadata documents.
+// It is kept in a Markdown file because a search for captures would mistake a .txt file with that
+// content for a capture, whereas it ignores documentation.
 //
 //go:embed help/check-export.md
 var exportExample string

@@ -13,8 +13,9 @@ import (
 
 // This file builds the command lines that the output suggests.
 
-// formatCommand returns the shell command line for command and the captures in arguments. It repeats
-// --config, --no-config and the named flags if they are set.
+// formatCommand returns a shell command line that runs the given command of restate-lint on the
+// given path arguments. It repeats --config, --no-config and the listed flags, if they are set in
+// the current run.
 func (inv *invocation) formatCommand(command string, flags, arguments []string) string {
 	return strings.Join(append([]string{Name, command}, inv.formatArguments(flags, arguments)...), " ")
 }
@@ -32,8 +33,9 @@ func (inv *invocation) formatArguments(flags, arguments []string) (words []strin
 	return append(words, lists.Map(arguments, load.QuoteArg)...)
 }
 
-// stepsCommand returns the command line that prints the report of check again, with its plan. It
-// returns "" if the plan is wanted now, or if no printed command would read the same input.
+// stepsCommand returns the "check --steps" command line that repeats the current check and also
+// prints the steps of the repair. It returns "" if the current run already prints the steps, or if
+// the input came from a pipe or has a path that cannot be printed unchanged.
 func (inv *invocation) stepsCommand() string {
 	if inv.Bool("steps") || inv.Bool("all") || !inv.canRereadInput() {
 		return ""
@@ -52,8 +54,8 @@ func (inv *invocation) stepsCommand() string {
 	return wording.If(escape.Sanitize(command) == command, command)
 }
 
-// canRereadInput reports whether neither a capture nor the configuration came from standard input
-// or a pipe.
+// canRereadInput reports whether a suggested command could read the same input again. That is not
+// the case if a capture or the configuration came from standard input or a pipe.
 func (inv *invocation) canRereadInput() bool {
 	if inv.IsSet("config") {
 		if info, err := os.Stat(inv.String("config")); err != nil || !info.Mode().IsRegular() {

@@ -42,8 +42,9 @@ func (inv *invocation) newLinter(captures []load.CaptureRef) (*commandLinter, er
 	return &commandLinter{Linter: l, inv: inv, captures: captures}, inv.configureAll(l, captures)
 }
 
-// configureAll applies --config and --no-config to l, and configures it for captures. It returns
-// the mistakes in all configuration files, or else the first one in the selection of rules.
+// configureAll applies --config and --no-config to l, and loads the configuration for each of the
+// captures. The error lists the mistakes in all configuration files. If the files are valid, it is
+// the first error in the selection of rules, if any.
 func (inv *invocation) configureAll(l *linter.Linter, captures []load.CaptureRef) error {
 	explicitPath := inv.String("config")
 	if inv.IsSet("config") && inv.Bool("no-config") {

@@ -13,19 +13,22 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// originRoots are the absolute directories from which the origins of captures are computed. An
-// empty one contains no capture.
+// originRoots holds the absolute directory relative to which reports identify captures (see
+// analyze.CaptureOrigin). At most one of portable and workDir is set. If neither is, captures have
+// no origin.
 type originRoots struct {
-	// portable is --root, or else the git repository of the captures.
+	// portable is the value of --root, or else the root of the git repository of the captures.
 	portable string
 	// isExplicit is true if portable is --root.
 	isExplicit bool
-	// workDir is set only without such a root, because paths from two directories could be equal.
+	// workDir is the working directory. It is set only if portable is empty, because two captures
+	// could get the same path if the paths were relative to different directories.
 	workDir string
 }
 
-// findOriginRoots returns the roots for the inputs found so far. root is the value of --root, and
-// may be empty. If the inputs lie in several repositories, none of those is the root.
+// findOriginRoots returns the originRoots for the inputs found so far. root is the value of --root.
+// If it is empty, the git repository that contains the inputs is used. If there is no such
+// repository, or more than one, the working directory is used.
 func (inv *invocation) findOriginRoots(root string) originRoots {
 	if root != "" {
 		return originRoots{portable: root, isExplicit: true}
@@ -51,7 +54,8 @@ func (inv *invocation) findOriginRoots(root string) originRoots {
 	return originRoots{portable: root}
 }
 
-// originOf returns the origin of capture, which is zero if capture lies outside the roots.
+// originOf returns the path that identifies the capture in reports, relative to the root in r. The
+// result is zero if the capture lies outside that root.
 func (r originRoots) originOf(capture load.CaptureRef) analyze.CaptureOrigin {
 	place := capture.Path
 	if inArchive := filepath.FromSlash(capture.FullName); strings.HasPrefix(inArchive, place) {
@@ -61,9 +65,11 @@ func (r originRoots) originOf(capture load.CaptureRef) analyze.CaptureOrigin {
 	return analyze.CaptureOrigin{Path: relative, IsPortable: relative != "" && r.portable != ""}
 }
 
-// locate returns all paths by which reports refer to capture. One that does not exist has only an
-// Origin, and only if inv.roots is set. Dir is absolute only if the capture lies outside the
-// working directory, and an argument is absolute.
+// locate returns the paths by which reports refer to the given capture. If the capture does not
+// exist on disk, only Origin is set, and only if inv.roots is set.
+//
+// Dir is relative to the working directory. It is absolute only if the capture lies outside that
+// directory and the user gave an absolute path as an argument.
 func (inv *invocation) locate(capture load.CaptureRef) (at analyze.Location) {
 	if capture.Path == "" {
 		return at
@@ -94,7 +100,8 @@ func (inv *invocation) locate(capture load.CaptureRef) (at analyze.Location) {
 	return at
 }
 
-// packedFiles returns the value of analyze.Location.PackedIn for the sources of a capture in dir.
+// packedFiles maps each source of the capture in dir that is compressed, or lies in an archive, to
+// the file on disk that contains it. The result is the value of analyze.Location.PackedIn.
 func packedFiles(dir string, sources []string) map[string]string {
 	packedIn := make(map[string]string)
 	for _, source := range sources {
@@ -106,8 +113,9 @@ func packedFiles(dir string, sources []string) map[string]string {
 	return packedIn
 }
 
-// pathOnDisk returns the absolute path if it exists, or else the compressed file or the archive
-// that has its content, or else "".
+// pathOnDisk returns the file or directory on disk that holds the content of the given absolute
+// path. That is the path itself if it exists, or else its compressed form (such as path + ".gz") or
+// the archive that contains it. It returns "" if there is none.
 func pathOnDisk(path string) string {
 	for _, extension := range append([]string{""}, archives.CompressedExtensions()...) {
 		if pathExists(path + extension) {
@@ -120,8 +128,9 @@ func pathOnDisk(path string) string {
 	return ""
 }
 
-// pathWithin returns path relative to root, with forward slashes, or "" if root is empty or does not
-// contain path. A link below root keeps its own name, but root may be reached through a link.
+// pathWithin returns path relative to root, with forward slashes, or "" if root is empty or does
+// not contain path. It resolves symbolic links only if path does not lie below root as written. So
+// a link below root keeps its own name, and root itself may be reached through a link.
 func pathWithin(root, path string) string {
 	relative, _ := filepath.Rel(root, path) // empty after an error
 	if root != "" && !filepath.IsLocal(relative) {
@@ -130,7 +139,8 @@ func pathWithin(root, path string) string {
 	return wording.If(filepath.IsLocal(relative), filepath.ToSlash(relative))
 }
 
-// resolveExisting is like resolvePath, but a link whose target does not exist keeps its own name.
+// resolveExisting returns the absolute path with symbolic links resolved. Unlike resolvePath, it
+// does not follow a final link whose target does not exist.
 func resolveExisting(path string) string {
 	if resolved := resolvePath(path); pathExists(resolved) {
 		return resolved
@@ -138,8 +148,8 @@ func resolveExisting(path string) string {
 	return filepath.Join(resolvePath(filepath.Dir(path)), filepath.Base(path))
 }
 
-// enclosingRepository returns the root of the git repository that contains the absolute path, or
-// else of the one into which it leads through a link, or "".
+// enclosingRepository returns the root of the git repository that contains the absolute path. If
+// there is none, it tries again with symbolic links resolved. It returns "" if that fails too.
 func enclosingRepository(path string) string {
 	for ancestor := path; ancestor != filepath.Dir(ancestor); ancestor = filepath.Dir(ancestor) {
 		if pathExists(filepath.Join(ancestor, ".git")) {
@@ -154,7 +164,7 @@ func enclosingRepository(path string) string {
 
 // withLocation returns failure with the location of capture.
 func (inv *invocation) withLocation(failure analyze.CaptureFailure, capture load.CaptureRef) analyze.CaptureFailure {
-	capture.Files = nil // a single file then stands for itself, and not for its directory
+	capture.Files = nil // so that a single file is located, not its directory
 	if file := pathOnDisk(capture.Path); capture.Path != "" && strings.HasPrefix(file, capture.Path) {
 		capture.Path = file // a search lists a compressed file without its extension
 	}
@@ -165,11 +175,12 @@ func (inv *invocation) withLocation(failure analyze.CaptureFailure, capture load
 // An unusableInput is a path that should have yielded a capture. Its failure has no location yet.
 type unusableInput struct {
 	analyze.CaptureFailure
-	// Path is as the user typed it. It is empty if the error names no path.
+	// Path is the path as the user typed it. It is empty if the error does not refer to a path.
 	Path string
 }
 
-// asCapture returns a capture with only the path of u.
+// asCapture returns a CaptureRef in which only Path is set, to the absolute path of u, so that u
+// can be located like a capture. The result is zero for standard input, and if u has no path.
 func (u unusableInput) asCapture() load.CaptureRef {
 	if u.Path == "" || countStdinArguments([]string{u.Path}) > 0 {
 		return load.CaptureRef{}

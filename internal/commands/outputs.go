@@ -45,11 +45,12 @@ func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
 	return append(own, newFormatFlag(formats), output, quietFlag(), colorFlag())
 }
 
-// answerFlags is formatFlags for a command that supports every format of a page.Answer, such as
-// whatif or diff.
+// answerFlags returns own, followed by the output flags of a command whose result is a page.Answer,
+// such as whatif or diff. Its --format accepts all of format.AnswerFormats.
 func answerFlags(own ...cli.Flag) []cli.Flag { return formatFlags(format.AnswerFormats(), own...) }
 
-// textAnd returns the text format and the named format of a page.Answer.
+// textAnd returns the formats of a command that supports only text and one other format, the one of
+// format.AnswerFormats with the given name.
 func textAnd(name string) []format.Format {
 	isWanted := func(f format.Format) bool { return f.Name == "text" || f.Name == name }
 	return lists.Filter(format.AnswerFormats(), isWanted)
@@ -174,9 +175,11 @@ func formatForFile(file string) string {
 	return format.Formats()[0].Name
 }
 
-// openOutputs creates the output files, after checking that none changes a capture. It reports
-// every file that cannot be opened, and then changes none. commitOutputs replaces them. Files
-// do not inherit the colors and width of a terminal on standard output.
+// openOutputs prepares all outputs for writing, after checking that none of them would modify a
+// capture. The output files do not replace existing files until commitOutputs is called. If any
+// file cannot be created, openOutputs returns an error for each such file, and no file is changed.
+//
+// Files do not inherit the colors and width of a terminal on standard output.
 func (inv *invocation) openOutputs(options format.Options) error {
 	if err := inv.checkOutputsOutsideInputs(); err != nil {
 		return err
@@ -270,7 +273,7 @@ func (inv *invocation) isRedirected() bool {
 	return !slices.ContainsFunc(inv.outputs, func(o *output) bool { return o.path == "" })
 }
 
-// writeAnswer opens the outputs and writes a in each requested format.
+// writeAnswer opens the outputs, and writes the answer in each requested format.
 func (inv *invocation) writeAnswer(a page.Answer) error {
 	if err := inv.openOutputs(format.Options{Tool: toolInfo, Text: inv.textStyle()}); err != nil {
 		return err
@@ -290,7 +293,7 @@ type reportWriter struct {
 	inv      *invocation
 	formats  []format.Format
 	printers []format.Printer
-	hasTable bool // a table on standard output summarizes the files
+	hasTable bool // standard output gets a summary table, because all outputs go to files
 }
 
 func (inv *invocation) openReport(options format.Options) (*reportWriter, error) {

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// mapInOrder calls compute for each of inputs, on GOMAXPROCS goroutines, and yields each input with
-// its result in the order of inputs. It computes at most GOMAXPROCS results ahead of the one that
-// it yields, which bounds the memory. A panic of compute is raised again in place of its result, on
-// the goroutine of the caller, who can recover from it.
+// mapInOrder calls compute for each input, on GOMAXPROCS goroutines, and yields each input with its
+// result, in the original order. To bound memory, it computes at most GOMAXPROCS results ahead of
+// the result that it yields. If compute panics, the panic is raised again on the caller's goroutine
+// when that result is due, so that the caller can recover from it.
 func mapInOrder[In, Out any](inputs iter.Seq[In], compute func(In) Out) iter.Seq2[In, Out] {
 	type job struct {
 		input    In

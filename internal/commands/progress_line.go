@@ -18,8 +18,8 @@ import (
 // A progressLine appears after progressDelay, and is redrawn every progressInterval.
 const progressDelay, progressInterval = 2 * time.Second, 500 * time.Millisecond
 
-// A progressLine shows on the last line of a terminal that long work advances. It uses no escape
-// sequences, and leaves nothing behind. A nil *progressLine shows nothing.
+// A progressLine displays the progress of a long run on the last line of a terminal. It uses no
+// escape sequences, and is erased when it stops. A nil *progressLine displays nothing.
 type progressLine struct {
 	terminal io.Writer
 	width    int // of the terminal, in columns
@@ -29,8 +29,9 @@ type progressLine struct {
 	mu      sync.Mutex
 	timer   *time.Timer // nil once the line has been stopped
 	started time.Time
-	shown   int // columns of the line on the terminal
-	// done of total captures have been taken up. total is 0 until the captures have been found.
+	shown   int // the width of the text that is currently displayed, in columns
+	// done is the number of captures whose processing has begun, out of total. total is 0 until the
+	// captures have been found.
 	done, total int
 }
 
@@ -79,7 +80,7 @@ func (p *progressLine) tick() {
 	}
 }
 
-// count records that done of total captures have been taken up.
+// count records that processing has begun for done of the total captures.
 func (p *progressLine) count(done, total int) {
 	if p != nil {
 		p.mu.Lock()
