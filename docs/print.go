@@ -12,19 +12,20 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// lineWidth is the column at which prose wraps, as on the pages of the rules.
+// lineWidth is the column at which prose wraps. The documentation of the rules uses the same width.
 const lineWidth = 80
 
 var (
 	listItemPattern = text.LazyRegexp(`^ *([*-]|\d+\.) `)
 	linkPattern     = text.LazyRegexp(`!?\[([^\]]+)\]\(([^) ]+)\)`)
-	// codeOrEmphasisPattern also matches a code span, so that the asterisks within it are kept.
+	// codeOrEmphasisPattern matches the asterisks that mark emphasis. It also matches a whole code
+	// span, as group 1, so that a replacement can keep the asterisks within code.
 	codeOrEmphasisPattern = text.LazyRegexp("(`[^`]+`)|\\*+")
 )
 
-// AddTo adds the topic to p. The Markdown format prints it unchanged. The text format wraps its
-// prose, turns tables into lists, and replaces each link with the way to reach its target. It never
-// wraps a command, so that the command can be pasted.
+// AddTo adds the topic to p. The Markdown format prints the topic unchanged. The text format wraps
+// its prose, turns tables into lists, and replaces each link with the command, path or URL of its
+// target. Code blocks are never wrapped, so that their commands can be pasted.
 func (t Topic) AddTo(p *page.Page) {
 	out := printer{topic: t, Page: &page.Page{Options: p.Options}}
 	out.Width = lineWidth
@@ -37,15 +38,17 @@ func (t Topic) AddTo(p *page.Page) {
 	).NoWrap = true
 }
 
-// A printer lays out a topic for a terminal. It knows only the Markdown that the manual uses.
+// A printer lays out a topic for a terminal. It supports only the Markdown that the manual uses.
 type printer struct {
 	*page.Page
 	topic Topic
 }
 
-// addBlock adds the block with which lines begin, and returns the number of its lines.
+// addBlock adds the first Markdown block of the given lines, such as a heading, a table or a
+// paragraph. It returns the number of lines that it consumed.
 func (p printer) addBlock(lines []string) (count int) {
-	// until returns the first line, and those that follow it before isEnd is true.
+	// until returns the first line and those that follow it. It stops before the next line for which
+	// isEnd is true.
 	until := func(isEnd func(string) bool) []string {
 		if i := slices.IndexFunc(lines[1:], isEnd); i >= 0 {
 			return lines[:i+1]
@@ -98,7 +101,8 @@ func (p printer) addProse(lines []string) {
 
 func isTableRow(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "|") }
 
-// addTable adds a list item for each row: its first cell, and below it the others with their headers.
+// addTable adds a Markdown table as a list. The first cell of each row becomes an item, and each
+// other cell follows on an indented line, labelled with the header of its column.
 func (p printer) addTable(lines []string) {
 	header := p.cells(lines[0])
 	for _, line := range lines[min(2, len(lines)):] {
@@ -117,13 +121,15 @@ func (p printer) addTable(lines []string) {
 }
 
 func (p printer) cells(row string) []string {
-	row = strings.ReplaceAll(strings.TrimSpace(row), `\|`, "\n") // a row has no line break of its own
+	// Hide escaped bars as line breaks, which cannot otherwise occur in a row.
+	row = strings.ReplaceAll(strings.TrimSpace(row), `\|`, "\n")
 	return lists.Map(strings.Split(strings.Trim(row, "|"), "|"), func(cell string) string {
 		return p.plain(strings.TrimSpace(strings.ReplaceAll(cell, "\n", "|")))
 	})
 }
 
-// plain returns prose without the markup of emphasis and links.
+// plain converts Markdown prose to plain text. It removes the marks of emphasis, and replaces each
+// link by the result of describeLink.
 func (p printer) plain(prose string) string {
 	prose = codeOrEmphasisPattern().ReplaceAllString(prose, "$1")
 	return linkPattern().ReplaceAllStringFunc(prose, func(link string) string {
@@ -132,8 +138,9 @@ func (p printer) plain(prose string) string {
 	})
 }
 
-// describeLink returns the label of a link in t with the command that prints its target, or else
-// with the target's path in the repository. A link to a section of t names its heading instead.
+// describeLink returns the plain text for a Markdown link in t. That is the label, followed in
+// parentheses by a way to reach the target: its URL, the explain command that prints it, or else
+// its path in the repository. A link to a section of t itself refers to that section's heading.
 func (t Topic) describeLink(label, target string) string {
 	if strings.Contains(target, "://") {
 		return fmt.Sprintf("%s (%s)", label, target)

@@ -82,18 +82,20 @@ var sectionsOfTerms = map[string]string{
 
 // A Topic is a page of the manual, or one of its sections.
 type Topic struct {
-	// Name is the argument of explain: the page's file name without ".md". For a section, a slash and
-	// the Markdown anchor of its heading follow, as in "absent-nodes/the-cold-start".
+	// Name is the argument that selects the topic in the explain command. For a page, it is the file
+	// name without ".md". For a section, a slash and the Markdown anchor of its heading follow, as in
+	// "absent-nodes/the-cold-start".
 	Name string
 	// Title is the text of the heading.
 	Title string
-	// Markdown begins with the heading, and includes the subsections.
+	// Markdown is the source text of the topic, including its heading and its subsections.
 	Markdown string
 
 	file string // the path of the page, relative to docs/
 }
 
-// Pages returns the concepts, and then the guides in alphabetical order.
+// Pages returns all embedded pages: first the page on concepts, and then the guides in alphabetical
+// order.
 func Pages() []Topic {
 	guides, _ := fs.Glob(files, "guides/*.md") // the pattern is valid
 	return lists.Map(append([]string{"concepts.md"}, guides...), func(file string) Topic {
@@ -108,9 +110,11 @@ func Pages() []Topic {
 // Terms returns the terms that Find knows, such as "nodeset", in alphabetical order.
 func Terms() []string { return slices.Sorted(maps.Keys(sectionsOfTerms)) }
 
-// Find returns the topic with the given name, or the section that defines a term or its plural. It
-// ignores case. If name begins with neither a page nor a term, it returns nil and no error. If only
-// the section is unknown, the error lists the sections of the page.
+// Find returns the topic with the given name, ignoring case. The name may also be one of Terms, in
+// the singular or the plural, and then selects the section that defines the term.
+//
+// If the name matches neither a page nor a term, Find returns nil and no error. If the page exists
+// but the section does not, it returns an error that lists the sections of the page.
 func Find(name string) (*Topic, error) {
 	name = strings.ReplaceAll(strings.ToLower(name), " ", "-")
 	name = cmp.Or(sectionsOfTerms[name], sectionsOfTerms[strings.TrimSuffix(name, "s")], name)
@@ -172,7 +176,8 @@ func pageName(file string) string { return strings.TrimSuffix(path.Base(file), "
 
 func isFence(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "```") }
 
-// parseHeading returns the level and the text of a heading. The level of any other line is 0.
+// parseHeading returns the level and the title of a Markdown heading. If the line is not a heading,
+// the level is 0.
 func parseHeading(line string) (level int, title string) {
 	marks, title, _ := strings.Cut(line, " ")
 	if strings.Trim(marks, "#") != "" {
