@@ -32,21 +32,24 @@ const (
 type fleetRow struct {
 	name   string
 	anchor string // of the report on an HTML page
-	// stamp places the capture in its series. It is not sanitized, and never printed.
+	// stamp is used to decide whether the capture continues the earlier ones of its dated series. It
+	// is not sanitized, and never printed.
 	stamp   statediff.Stamp
 	outcome outcome.Outcome
 	// availability and data are empty if the input describes no cluster.
 	availability health.Service
 	data         health.Data
 	isRead       bool // rules were run on the input
-	// showsAvailability is true if the capture queried the nodes, or its metadata shows a fault.
+	// showsAvailability is true if the capture justifies an availability column: it queried the
+	// running nodes, or its metadata alone proves a fault.
 	showsAvailability bool
 	// isRiskSuppressed is diagnosis.Result.IsDataRiskSuppressed.
 	isRiskSuppressed bool
 	severity         lint.Severity // of the verdict
 	errors, warnings int           // problems, as the verdict counts them
 	cause            string
-	// forbidden is what the verdict forbids, if the row stands in for the report.
+	// forbidden is the text of the verdict's prohibitions. It is set only if the capture's own report
+	// is not printed, so that addFleetProhibitions must print them.
 	forbidden string
 }
 
@@ -165,8 +168,8 @@ func worstFirst(a, b fleetRow) int {
 
 var fleetHeader = []string{"CAPTURE", "AVAILABILITY", "DATA", "ERRORS", "CAUSE"}
 
-// shownColumns returns the values, which are those of the columns in fleetHeader, without the
-// availability unless hasAvailability is set.
+// shownColumns takes one value for each column of fleetHeader, and returns the values of the
+// columns that are printed. It drops the availability column unless hasAvailability is set.
 func shownColumns[T any](values []T, hasAvailability bool) []T {
 	if hasAvailability {
 		return values
@@ -189,7 +192,7 @@ func (run fleetRun) cells() []string {
 	return cells
 }
 
-// styles returns the style of each of the cells.
+// styles returns the style of each cell in the table line, in the order of fleetHeader.
 func (run fleetRun) styles() []page.Style {
 	availability := map[health.Service]page.Style{health.Outage: page.Red, health.Degraded: page.Amber}
 	data := page.Plain
@@ -227,8 +230,8 @@ func addFleetTable(p *page.Page, runs []fleetRun) {
 	}
 }
 
-// selectForComment reports for each run whether it fits into a comment. The past of a series gets
-// only the room that the other rows leave.
+// selectForComment reports for each line of the table whether it fits into a comment, as on a pull
+// request. The older captures of a dated series get only the room that the other lines leave.
 func selectForComment(runs []fleetRun) []bool {
 	fits := make([]bool, len(runs))
 	var count, size int
@@ -249,7 +252,7 @@ func selectForComment(runs []fleetRun) []bool {
 func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
 	count := func(matches func(fleetRow) bool) int { return len(lists.Filter(rows, matches)) }
 	summary := page.Join(wording.Count(len(rows), "capture"), ": ")
-	separator := "" // is empty until the summary has a statement about the clusters
+	separator := "" // stays empty until the first call of state
 	state := func(statement any) {
 		summary = page.Join(summary, separator, statement)
 		separator = ", "
@@ -307,10 +310,11 @@ func describeUnchecked(rows []fleetRow) string {
 	return wording.GroupDigits(len(names)) + " not checked (" + list + ")"
 }
 
-// addFleetProhibitions adds what the captures forbid whose reports are not printed, each text once.
-// Of a dated series, only the newest capture counts.
+// addFleetProhibitions adds the prohibitions ("Meanwhile:") of the captures whose own reports are
+// not printed. Each distinct text appears once, with the names of its captures. In a dated series,
+// only the newest capture counts.
 func addFleetProhibitions(p *page.Page, runs []fleetRun) {
-	captures := make(map[string][]string) // by text
+	captures := make(map[string][]string) // the names of the captures, by prohibition
 	for _, run := range runs {
 		if row := run.last; row.forbidden != "" && (run.isNewest || !run.isInSeries) {
 			captures[row.forbidden] = append(captures[row.forbidden], row.name)

@@ -18,8 +18,9 @@ type fleetRun struct {
 	// isInSeries is set if other captures have the same name apart from its date. isNewest is set
 	// if last is the newest of those.
 	isInSeries, isNewest bool
-	// isOtherCluster and isOlder are set if first does not continue the series, so that it is
-	// no evidence of a repair.
+	// isOtherCluster is set if the run's first capture comes from a different cluster than the earlier
+	// captures of its series, and isOlder if its metadata is older than theirs. In either case, a
+	// better result does not prove a repair.
 	isOtherCluster, isOlder bool
 }
 
@@ -47,7 +48,8 @@ func arrangeRows(rows []fleetRow, joinsEqual bool) []fleetRun {
 	return slices.Concat(groups...)
 }
 
-// arrangeSeries is arrangeRows for the captures of one series.
+// arrangeSeries returns the table lines for the captures of one dated series, oldest first. If
+// joinsEqual is set, equal neighbours share one line.
 func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
 	slices.SortFunc(captures, func(a, b fleetRun) int {
 		return cmp.Or(a.from.Time.Compare(b.from.Time), cmp.Compare(a.first.name, b.first.name))
@@ -78,7 +80,9 @@ func markDiscontinuities(captures []fleetRun) {
 	}
 }
 
-// looksLike reports whether a capture can share the line of the previous one.
+// looksLike reports whether run and the previous capture of its series can share one line of the
+// table: they come from the same cluster, their columns are equal apart from the name, and the
+// metadata has not become older.
 func (run fleetRun) looksLike(previous fleetRun) bool {
 	return !run.isOlder && run.first.withoutName() == previous.first.withoutName()
 }

@@ -94,7 +94,8 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 			urgency = outageUrgency
 		}
 		title := problem.Title
-		if lists.All(problem.Causes, result.RepeatsMistake) { // the others have annotations at their own positions
+		// Use only the first cause's title, because the other mistakes have their own annotations.
+		if lists.All(problem.Causes, result.RepeatsMistake) {
 			title = cause.Title
 		}
 		lines := []string{title + archivePosSuffix(result, cause)}
@@ -109,8 +110,8 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 	return all
 }
 
-// listsUndecidedRules reports whether the log names each rule that lacked input. Otherwise it only
-// counts them, because two exported documents leave most rules undecided.
+// listsUndecidedRules reports whether the job's log should list each rule that lacked input. By
+// default it only counts them, because an export of two documents leaves most rules undecided.
 func listsUndecidedRules(options Options) bool {
 	return options.Text.ShowAll || options.Text.ShowAllMissingDocuments
 }

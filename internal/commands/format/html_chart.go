@@ -107,8 +107,9 @@ type axisTick struct {
 	Text   string
 }
 
-// IsAtEdge reports whether the centered label of t may reach beyond the screen of a phone. There,
-// half a label takes up to 11% of the axis, and the margin of the page has room for 4%.
+// IsAtEdge reports whether the tick is so close to the right edge that its centered label may
+// overflow the screen of a phone. On such a screen, half a label takes up to 11% of the axis, and
+// the margin of the page has room for 4%.
 func (t axisTick) IsAtEdge() bool { return t.Offset > 93 }
 
 // Row heights of the chart in pixels, which must match page.css, and limits on its content.
@@ -147,7 +148,7 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 	}
 	chart := &timelineChart{Timeline: t, TimeRange: t.FormatSpan(), span: span}
 	chart.addEvents(events)
-	if len(chart.Pins) > 0 { // the row of their numbers
+	if len(chart.Pins) > 0 { // a row for the numbers of the events
 		chart.addHeading("Events")
 	}
 	if t.Captures.Count > 0 {
@@ -214,8 +215,9 @@ func durationLabel(length timeline.Time, isLowerBound bool) string {
 	return wording.Duration(length)
 }
 
-// placeLabel chooses a placement for the duration label that fits between the offsets previousEnd
-// and nextStart, or none. It returns the offset at which the mark and its label end.
+// placeLabel sets m.LabelPlacement so that the duration label fits inside, after or before the
+// mark. The label must stay between the offsets previousEnd and nextStart. If it fits nowhere, no
+// placement is set. placeLabel returns the offset at which the mark and its label end.
 func (m *laneMark) placeLabel(previousEnd, nextStart float64) float64 {
 	const padding, characterWidth = 6, 3.2 // in percent of the chart on a phone
 	room := padding + characterWidth*float64(len([]rune(m.DurationLabel)))
@@ -268,8 +270,8 @@ func (l *chartLane) addBackground(from, to float64) {
 	}
 }
 
-// firstOccupiedOffset returns where the first of marks with a label or a bar begins, or else the
-// right edge of the chart.
+// firstOccupiedOffset returns the offset of the first mark that is a bar or has a label. If there
+// is none, it returns 100, the right edge of the chart.
 func firstOccupiedOffset(marks []laneMark) float64 {
 	for _, mark := range marks {
 		if mark.DurationLabel != "" || mark.IsBar() {
@@ -357,8 +359,8 @@ func (c *timelineChart) addPartitionLanes() {
 	}
 }
 
-// withCapturedOutages adds a tick to marks for each capture that shows any of the partitions ids as
-// unavailable, unless a bar covers that time.
+// withCapturedOutages returns marks with a narrow mark appended for each capture in which any of
+// the given partitions is unavailable. It adds no mark where a bar already covers that time.
 func (c *timelineChart) withCapturedOutages(marks []laneMark, ids []cluster.PartitionID) []laneMark {
 	for _, at := range c.CapturedUnavailable(ids) {
 		from := min(c.offsetOf(at), 100-tickWidth)
@@ -446,7 +448,8 @@ func (c *timelineChart) addEvents(all []timeline.Event) {
 	c.spacePinLabels()
 }
 
-// withFewOthers returns the key events, and the last maxOtherEvents of all.
+// withFewOthers shortens a list of events. It keeps the last maxOtherEvents events, and of the
+// earlier ones only the key events.
 func withFewOthers(events []timeline.Event) []timeline.Event {
 	old := max(0, len(events)-maxOtherEvents)
 	return append(lists.Filter(events[:old], func(e timeline.Event) bool { return e.IsKey }), events[old:]...)

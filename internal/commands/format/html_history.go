@@ -14,8 +14,9 @@ import (
 // maxErrorLanes limits the lanes of errors. The last one takes all that remain.
 const maxErrorLanes = 8
 
-// addCaptureLanes adds a lane for each error of the captures, the worst causes first, and one for
-// the time that the captures cover.
+// addCaptureLanes adds a lane for each distinct error that the captures contain, and a last lane
+// for the time that the captures cover. The worst root causes come first, and their effects last.
+// If there are more than maxErrorLanes errors, the remaining ones share a lane.
 func (c *timelineChart) addCaptureLanes() {
 	causes, effects := lists.Split(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) == 0 })
 	groups := lists.GroupBy(append(causes, effects...), func(p *timeline.ErrorPeriod) string { return p.Fingerprint })
@@ -23,7 +24,8 @@ func (c *timelineChart) addCaptureLanes() {
 	for i, periods := range groups[:min(len(groups), maxErrorLanes)] {
 		lane := chartLane{Label: errorLabel(periods[0]), Title: periods[0].Fingerprint, Height: laneHeight}
 		uses[lane.Label]++
-		if count := uses[lane.Label]; count > 1 { // the end of a long label is cut off
+		// The number goes first, because the end of a long label is cut off.
+		if count := uses[lane.Label]; count > 1 {
 			lane.Label = fmt.Sprintf("(%d) %s", count, lane.Label)
 		}
 		if i == maxErrorLanes-1 && len(groups) > maxErrorLanes {
@@ -46,11 +48,12 @@ func errorLabel(p *timeline.ErrorPeriod) string {
 	return cluster.NodeID(p.Node).String() + " " + cmp.Or(p.NodeState, p.Rule)
 }
 
-// tickWidth is the width of the bar for what only one capture shows, in percent.
+// tickWidth is the width of the narrow bar for a state that was seen in only one capture, in
+// percent of the chart.
 const tickWidth = 0.6
 
-// errorMarks returns a bar for the time between the captures that have an error, on top of a pale
-// one for the time in which it may have existed.
+// errorMarks returns the marks for one period of an error: a pale bar for the time in which the
+// error may have existed, and on top of it a solid bar for the time in which captures show it.
 func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool) []laneMark {
 	title := c.Describe(&period.Period)
 	marks := c.between("possible", title, period.Began.Earliest, cmp.Or(period.Ended.Latest, c.span.Latest))

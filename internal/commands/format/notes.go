@@ -103,7 +103,7 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 func mistakeNotes(result *diagnosis.Result) (notes []captureNote) {
 	counts := make(map[string]int)
 	for _, m := range result.Mistakes() {
-		// A fingerprint has no position, so that it outlasts an edit of the lines above the mistake.
+		// The fingerprint omits the line number, so that it stays the same if earlier lines are edited.
 		fingerprint := "gap/" + report.FormatGapSource(analyze.ListedGap{Kind: m.Key, Source: m.Pos.File})
 		if counts[fingerprint]++; counts[fingerprint] > 1 {
 			fingerprint += fmt.Sprintf("/%d", counts[fingerprint])
