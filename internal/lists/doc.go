@@ -1,2 +1,2 @@
-// Package lists has the generic functions on slices that package slices lacks.
+// Package lists provides generic functions on slices that the standard package slices lacks.
 package lists

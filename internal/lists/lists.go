@@ -70,8 +70,8 @@ func SortedEntries[K cmp.Ordered, V any](m map[K]V) iter.Seq2[K, V] {
 	}
 }
 
-// Runs splits items into the longest runs in which each item belongs with the one before it. The
-// runs share the memory of items.
+// Runs splits items into runs of consecutive elements. A new run begins wherever belongTogether
+// returns false for two neighbours. The runs are subslices of items, not copies.
 func Runs[T any](items []T, belongTogether func(previous, next T) bool) (runs [][]T) {
 	start := 0
 	for end := 1; end <= len(items); end++ {

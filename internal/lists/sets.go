@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// HasSorted reports whether sorted, which must be in ascending order, has item.
+// HasSorted reports whether the slice contains item. The slice must be in ascending order.
 func HasSorted[T cmp.Ordered](sorted []T, item T) bool {
 	_, found := slices.BinarySearch(sorted, item)
 	return found
 }
 
-// IsSubset reports whether whole has every item of part.
+// IsSubset reports whether every element of part is also in whole.
 func IsSubset[T comparable](part, whole []T) bool {
 	return All(part, func(item T) bool { return slices.Contains(whole, item) })
 }
