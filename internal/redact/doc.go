@@ -5,7 +5,7 @@
 // replaced by a random pseudonym or omitted. New verifies that the redacted capture produces the
 // same findings and the same health as the original.
 //
-// Start with redact.go. The rewriter (rewrite.go) has the regular parsers classify each file, and
-// writes a new file of the same kind. It takes its rules from allowlist.go and its replacements
-// from pseudonyms.go. verify.go then checks both captures and compares the reports.
+// Start with redact.go. The rewriter (rewrite.go) classifies each file with the parsers that read
+// captures, and writes a new file of the same kind. It takes its rules from allowlist.go and its
+// replacements from pseudonyms.go. verify.go then checks both captures and compares the reports.
 package redact

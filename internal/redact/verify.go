@@ -29,8 +29,9 @@ var ignoredReportKeys = []string{
 	"part", "plan", "pointer", "problems", "sha256", "source", "steps", "stores",
 }
 
-// errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
-// only known phrases, or that depend on the names of the input files.
+// errorTextPaths are fields of the JSON report that are ignored when the original and the redacted
+// report are compared. They either quote error messages, of which redaction keeps only known
+// phrases, or depend on the names of the input files.
 var errorTextPaths = []string{
 	"findings/evidence/message",
 	"gaps/reason", "outcome/reason", "coverage/unchecked/reason", "health/lost_evidence/error",
