@@ -28,8 +28,8 @@ func Nearest(input string, candidates []string) string {
 			continue
 		}
 		distance := smetrics.WagnerFischer(input, word, 1, 1, 1)
-		// A word with another first letter, of which half differs, is not a misspelling: "yaml" and
-		// "html".
+		// If the first letter and at least half of the input differ, the input is a different word and
+		// not a misspelling. For example, "yaml" must not suggest "html".
 		isOtherWord := 2*distance >= len(input) && !strings.HasPrefix(word, input[:min(len(input), 1)])
 		if distance < bestDistance && !isOtherWord {
 			best, bestDistance = word, distance
