@@ -17,14 +17,17 @@ func DurationRange[D ~int64](low, high D) string {
 	return formatRange(max(low, shortest), max(high, shortest), math.Round, math.Round)
 }
 
-// LowerBound is like Duration, but rounds down, so that "at least" stays true.
+// LowerBound formats a duration as Duration does, but rounds down, so that the result can follow
+// "at least".
 func LowerBound[D ~int64](d D) string { return formatRange(d, d, math.Floor, math.Floor) }
 
-// UpperBound is like Duration, but rounds up, so that "at most" stays true.
+// UpperBound formats a duration as Duration does, but rounds up, so that the result can follow "at
+// most".
 func UpperBound[D ~int64](d D) string { return formatRange(d, d, math.Ceil, math.Ceil) }
 
-// Bounds formats one duration that lies between low and high. The result is that of Duration if
-// this is the same for both, and otherwise a range that includes both.
+// Bounds formats a duration that is only known to lie between low and high. If Duration returns the
+// same text for both, that is the result. Otherwise the result is a range, rounded outwards so that
+// it includes both.
 func Bounds[D ~int64](low, high D) string {
 	if Duration(low) == Duration(high) {
 		return Duration(low)
@@ -44,8 +47,8 @@ func formatRange[D ~int64](low, high D, roundLow, roundHigh func(float64) float6
 	return fmt.Sprintf("%g %s", to, unit)
 }
 
-// roundDuration expresses d in a unit that suits it. It never returns "1 min" or "1 h", which could
-// hide half of d.
+// roundDuration chooses a unit for d, and returns d in that unit, rounded by the given function. It
+// never returns 1 min or 1 h, because rounding to those could hide half of d.
 func roundDuration(d time.Duration, round func(float64) float64) (number float64, unit string) {
 	switch seconds := d.Seconds(); {
 	case seconds < 0.5:

@@ -16,8 +16,9 @@ func ShellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// ShellQuotePath is like ShellQuote, but prefixes "./" to a path that a command would parse as an
-// option. On Windows, it uses slashes and quotes that cmd.exe, PowerShell and Git Bash accept.
+// ShellQuotePath quotes a path for use as an argument of a shell command. Unlike ShellQuote, it
+// prefixes "./" to a path that a command would parse as an option. On Windows, it uses slashes and
+// quotes that cmd.exe, PowerShell and Git Bash accept.
 func ShellQuotePath(path string) string { return quotePath(path, runtime.GOOS) }
 
 // quotePath is ShellQuotePath for the operating system goos.
@@ -28,7 +29,8 @@ func quotePath(path, goos string) string {
 	}
 	if goos == "windows" {
 		path = strings.ReplaceAll(path, `\`, "/")
-		// cmd.exe knows only double quotes, in which one of the shells interprets these characters.
+		// cmd.exe supports only double quotes. Use them unless the path contains a character that one of
+		// the three shells interprets within double quotes.
 		if ShellQuote(path) != path && !strings.ContainsAny(path, "\"$`%!“”„") {
 			return `"` + path + `"`
 		}

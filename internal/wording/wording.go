@@ -156,7 +156,8 @@ func Capitalize(text string) string {
 	return strings.ToUpper(text[:first]) + text[first:]
 }
 
-// Letter returns the label for an index from 0, as spreadsheets name columns: A to Z, then AA.
+// Letter returns the label for a zero-based index, as spreadsheets label their columns: A to Z,
+// then AA, AB and so on.
 func Letter(index int) string {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	if index >= len(alphabet) {
