@@ -25,7 +25,7 @@ const (
 type archive struct {
 	fsys       fs.FS
 	path       string // path of the archive file in fsys
-	whole      []byte // the content of that file if it is a small plain tar archive, or nil
+	whole      []byte // the whole file if it is a small uncompressed tar archive, or nil
 	budget     *extractionBudget
 	nodes      map[string]*memberNode // keyed by cleaned member name
 	readErrors []ReadError

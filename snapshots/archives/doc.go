@@ -7,8 +7,8 @@
 // the damage. The unreadable remainder, and every member that is skipped on purpose, is reported as
 // a ReadError.
 //
-// Start with fs.go: an FS asks its index (index.go) which elements of a path are archives, and
-// opens each in one pass over its members (archive.go, walk.go).
+// Start with fs.go: an FS looks up in its index (index.go) which elements of a path are archives,
+// and opens each archive in one pass over its members (archive.go, walk.go).
 //
 // # Members
 //
@@ -27,10 +27,10 @@
 // # Memory
 //
 // An FS decompresses an archive on first access, and its members can then be read at any offset
-// until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. The members
-// of an uncompressed tar are read in place, unless it has at most 1 MiB and fits into that memory.
-// To read many archives concurrently, and to release each of them on its own, use one FS.View for
-// each.
+// until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. An
+// uncompressed tar archive is loaded whole if it has at most 1 MiB and fits into that memory.
+// Otherwise its members are read in place. To read many archives concurrently, and to release each
+// of them on its own, use one FS.View for each.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package archives

@@ -18,7 +18,7 @@ import (
 type FS struct {
 	index *index
 	root  *mount // the archive that is the root directory, or nil; see OpenArchive
-	// isDetached is set if the read errors that f finds are not passed to other views; see Detach.
+	// isDetached is set for a result of Detach, which does not share its read errors with other views.
 	isDetached bool
 
 	mu      sync.Mutex
@@ -42,8 +42,10 @@ func (f *FS) Release() {
 	}
 }
 
-// Detach is like Release for f, but moves the open archives to a new view instead of freeing them.
-// The caller must release that view. Reading it does not affect the read errors of f.
+// Detach moves the archives that f has open to a new view, and returns that view. f is left as
+// after Release, but the archives need not be decompressed again to read them through the view. The
+// caller must release the view. Errors that are found while reading it are not added to the read
+// errors of f.
 func (f *FS) Detach() *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -61,9 +63,10 @@ func (f *FS) Detach() *FS {
 // ErrNotArchive is returned by OpenArchive for a file that is neither an archive nor compressed.
 var ErrNotArchive = errors.New("not an archive")
 
-// OpenArchive returns the contents of the archive name in the base file system, whatever its
-// extension. For a compressed file, contents has one file and single is true. Like a View, contents
-// is released independently of f.
+// OpenArchive opens the named file of the base file system as an archive, whatever its extension,
+// and returns a file system with its members. For a compressed file that is not an archive, the
+// result contains one file, and single is true. Like a View, the result is released independently
+// of f.
 //
 // The error is ErrNotArchive if the file is neither an archive nor compressed. Any other error
 // means that it is unreadable or in an unsupported format.
@@ -111,7 +114,8 @@ func (f *FS) contents(mounted *mount) *FS {
 	return f.opened[mounted]
 }
 
-// resolve is index.resolve for a path in f.
+// resolve splits a path in f into the archive or compressed file that contains it, and the path
+// inside that file. See index.resolve. For a result of OpenArchive, the archive is always f.root.
 func (f *FS) resolve(name string) (mounted *mount, rest string) {
 	if f.root != nil {
 		return f.root, name

@@ -13,12 +13,13 @@ import (
 const (
 	// maxSmallMemberBytes is the size of the largest member that a storage keeps in memory.
 	maxSmallMemberBytes = 256 << 10
-	// maxSmallTarBytes is the same limit for a whole plain tar archive. Most captures are smaller.
+	// maxSmallTarBytes is the size of the largest uncompressed tar archive that a storage loads whole.
+	// Most captures are smaller.
 	maxSmallTarBytes = 1 << 20
-	// maxMemoryBytes is the total size of all that a storage keeps in memory.
+	// maxMemoryBytes limits the total size of the data that a storage keeps in memory.
 	maxMemoryBytes = 8 << 20
-	// maxMemoryWithoutFile replaces the limits on members if no temporary file can be created, as
-	// in a container with a read-only file system.
+	// maxMemoryWithoutFile replaces maxSmallMemberBytes and maxMemoryBytes as the limit for members if
+	// no temporary file can be created, as in a container with a read-only file system.
 	maxMemoryWithoutFile = 512 << 20
 )
 
@@ -74,8 +75,8 @@ func (s *storage) add(source io.Reader) (content, error) {
 	return s.keepInMemory(buffer), err
 }
 
-// loadIfSmall returns the content of a plain tar archive, or nil if it is too large or unreadable.
-// Reading it in place takes several system calls for each member.
+// loadIfSmall reads a whole uncompressed tar archive into memory, which saves several system calls
+// for each member. It returns nil if the archive is too large or unreadable.
 func (s *storage) loadIfSmall(tar *text.Source) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -120,8 +120,8 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 	}
 }
 
-// checkTarPadding returns an error unless rest, which follows the end marker of a tar archive, has
-// only zeros. It reads those to the end, so that a decompressor verifies its checksum.
+// checkTarPadding returns an error unless rest, the data after the end marker of a tar archive,
+// consists of zeros. It reads rest to the end, so that a decompressor verifies its checksum.
 func checkTarPadding(rest io.Reader) error {
 	buffer := make([]byte, 8*tarBlockSize)
 	for {
