@@ -1,5 +1,6 @@
-// Package defaults has the default settings of each measured Restate release. Golden files omit
-// the settings that have their default, so their comparison needs this table.
+// Package defaults lists the default settings of each Restate release for which they were measured.
+// Golden files omit the settings that have their default value, so comparing them requires this
+// table.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package defaults
