@@ -18,8 +18,9 @@ type familyState struct {
 	blobFiles map[uint64]blobFile  // by file number, including files that are no longer in use
 }
 
-// isUnflushed reports whether a write to the column family familyID, in the WAL with the number
-// walNumber, belongs to f and is in none of its SST files. It is false if f is nil.
+// isUnflushed reports whether a write in a WAL belongs to the column family f, and has not been
+// flushed to an SST file. familyID is the column family of the write, and walNumber is the file
+// number of the WAL. It returns false if f is nil.
 func (f *familyState) isUnflushed(familyID uint32, walNumber uint64) bool {
 	return f != nil && f.id == familyID && walNumber >= f.logNumber
 }

@@ -6,24 +6,29 @@ import "bytes"
 // records.
 const maxSummaryBytes = 16 << 20
 
-// A walSummary has all that MaxKeyPerPrefix needs of the WALs for one column family.
+// A walSummary holds the greatest keys that the WALs contain for one column family, so that
+// MaxKeyPerPrefix need not replay the WALs. See DB.SummarizeWALs.
 type walSummary struct {
 	family    *familyState
 	prefixLen int
-	// maxKeys has the greatest key for each prefix. A key shorter than prefixLen is its own prefix.
+	// maxKeys maps each prefix to its greatest key. A key shorter than prefixLen is its own prefix.
 	maxKeys map[string][]byte
 	// room is how many more bytes maxKeys may take. It is negative if keys were left out.
 	room int
 	// isComplete is set once maxKeys covers all readable records.
 	isComplete bool
-	// budget is what a replay of the WALs leaves of the budget of a pass, if isComplete is set.
+	// budget is the read budget that remained after the WALs were replayed. It is valid only if
+	// isComplete is set.
 	budget readBudget
 }
 
-// SummarizeWALs saves MaxKeyPerPrefix the replay of the WALs, for the named column family and
-// prefixes of up to prefixLen bytes. All column families share the WALs, so the next pass over
-// any of them collects the greatest keys too. If these need too much memory, MaxKeyPerPrefix
-// replays the WALs as usual. The caller frees the keys with release.
+// SummarizeWALs lets later calls of MaxKeyPerPrefix skip the replay of the WALs, for the named
+// column family and prefixes of up to prefixLen bytes. It reads nothing itself. All column families
+// share the WALs, so the next pass over any column family collects the greatest keys as a side
+// effect.
+//
+// If the keys need too much memory, MaxKeyPerPrefix replays the WALs as usual. Call the returned
+// function to free the keys.
 func (db *DB) SummarizeWALs(name string, prefixLen int) (release func()) {
 	db.summary = walSummary{
 		family:    db.familyByName(name),
@@ -49,8 +54,9 @@ func (s *walSummary) add(write keyVersion) {
 	}
 }
 
-// covers reports whether s can replace a replay that seeks the greatest keys of family by their
-// first prefixLen bytes. A prefixLen of 0 asks for all writes.
+// covers reports whether the summary can replace a replay of the WALs that looks for the greatest
+// key of each prefix of prefixLen bytes in the given column family. It returns false for a
+// prefixLen of 0, which asks for all writes.
 func (s *walSummary) covers(family *familyState, prefixLen int) bool {
 	return s.isComplete && s.family == family && 0 < prefixLen && prefixLen <= s.prefixLen
 }
