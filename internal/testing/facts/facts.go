@@ -42,8 +42,8 @@ func OfSteps(steps []actions.Step) string {
 	return strings.Join(all, "; ")
 }
 
-// OfStep returns the action of step with its arguments. A step that a rule defines itself has the
-// action "custom".
+// OfStep formats the action of a step and its arguments on one line. A step without a predefined
+// action, which a rule has worded itself, is shown as "custom".
 func OfStep(step actions.Step) string {
 	return string(cmp.Or(step.Action, "custom")) +
 		Listed("nodes", step.Args.Nodes) + Listed("other nodes", step.Args.OtherNodes) +
@@ -51,7 +51,7 @@ func OfStep(step actions.Step) string {
 		Listed("keep running", step.KeepRunning) + Ranges("interrupts", step.Interruption.Partitions)
 }
 
-// Listed returns ", label a b c", or "" if there are no items.
+// Listed formats the items as ", label a b c". It returns "" if there are no items.
 func Listed[T any](label string, items []T) string {
 	if len(items) == 0 {
 		return ""
@@ -59,7 +59,7 @@ func Listed[T any](label string, items []T) string {
 	return ", " + label + " " + strings.Trim(fmt.Sprint(items), "[]")
 }
 
-// Ranges is Listed with consecutive ids written as ranges.
+// Ranges formats ids as Listed does, but abbreviates consecutive ids as ranges.
 func Ranges[ID ~uint32](label string, ids []ID) string {
 	return Listed(label, wording.FirstRanges(ids, len(ids)))
 }
