@@ -40,10 +40,12 @@ type draft struct {
 // A Fact changes the cluster or its capture. A nil Fact changes nothing.
 type Fact func(*draft)
 
-// Cluster returns the capture of a healthy cluster on Restate 1.7.12, changed by facts in their
-// order. N1 to N5 have all roles and are metadata members. The only partition has its leader on N1
-// and a follower on N2, which have applied LSN 900. Its log has one segment, which N1 sequences,
-// with two copies on N1, N2 and N3.
+// Cluster returns the capture of a healthy cluster on Restate 1.7.12, after applying the given
+// facts in order.
+//
+// Without facts, N1 to N5 have all roles and are members of the metadata cluster. The only
+// partition has its leader on N1 and a follower on N2, and both have applied LSN 900. Its log has
+// one segment, with the sequencer N1, the nodeset [N1, N2, N3], and two copies of each record.
 func Cluster(t testing.TB, facts ...Fact) *evidence.Capture {
 	t.Helper()
 	d := &draft{files: make(map[string]any)}
@@ -76,7 +78,7 @@ func encode(document any) []byte {
 	return text
 }
 
-// All combines facts.
+// All returns a Fact that applies the given facts in order.
 func All(facts ...Fact) Fact {
 	return func(d *draft) {
 		for _, fact := range facts {
@@ -87,7 +89,7 @@ func All(facts ...Fact) Fact {
 	}
 }
 
-// Without leaves files out of the capture.
+// Without removes the named files from the capture.
 func Without(names ...string) Fact {
 	return func(d *draft) {
 		for _, name := range names {
@@ -99,7 +101,7 @@ func Without(names ...string) Fact {
 // OnlyMetadata leaves the live state out of the capture.
 var OnlyMetadata = Without(ReplicasFile, LivenessFile)
 
-// entry returns the pair of the id and the node in the nodes configuration.
+// entry returns the entry of a node in the nodes configuration, which is the JSON array [id, node].
 func (d *draft) entry(id int) []any {
 	return d.files[NodesFile].(object)["nodes"].([]any)[id-1].([]any)
 }
@@ -127,7 +129,7 @@ func Metadata(state cluster.MetadataServerState, ids ...int) Fact {
 	return nodeField("metadata_server_config", object{"metadata_server_state": state}, ids...)
 }
 
-// LacksRole takes a role from nodes.
+// LacksRole removes the role from the given nodes.
 func LacksRole(role cluster.Role, ids ...int) Fact {
 	return func(d *draft) {
 		for _, id := range ids {
@@ -140,7 +142,7 @@ func LacksRole(role cluster.Role, ids ...int) Fact {
 // Location sets the location of nodes, such as "eu.a".
 func Location(location string, ids ...int) Fact { return nodeField("location", location, ids...) }
 
-// SameAddress makes nodes advertise one address.
+// SameAddress makes the given nodes advertise the same address.
 func SameAddress(ids ...int) Fact { return nodeField("address", "http://shared.example:5122/", ids...) }
 
 // Release sets the release of all nodes.
@@ -175,7 +177,8 @@ func Down(ids ...int) Fact { return unresponsive(evidence.ConnectionRefused, ids
 // them. Unlike Down, this does not prove that the nodes have stopped.
 func HostOff(ids ...int) Fact { return unresponsive(evidence.Unreachable, ids) }
 
-// unresponsive makes N1 report nodes as dead, and the connections of restatectl fail for reason.
+// unresponsive makes N1 report the given nodes as dead, and makes the connections of restatectl to
+// them fail with the given reason.
 func unresponsive(reason evidence.FailureReason, ids []int) Fact {
 	return func(d *draft) {
 		for _, id := range ids {
@@ -199,11 +202,12 @@ func failConnection(capture *evidence.Capture, id cluster.NodeID, reason evidenc
 	capture.Observations = slices.Insert(capture.Observations, i, failed)
 }
 
-// Nodesets gives the log a segment for each nodeset. The last is open, and the others have 100
-// records each.
+// Nodesets replaces the log's segments by one segment for each given nodeset. The last segment is
+// open, and the others have 100 records each.
 func Nodesets(nodesets ...[]int) Fact { return segments(object{"node": 2}, nodesets...) }
 
-// OpenSegment gives the log a single segment. Regions in replication are ignored.
+// OpenSegment replaces the log's segments by a single one with the given replication and nodeset.
+// replication.Region is ignored.
 func OpenSegment(replication cluster.Replication, nodeset ...int) Fact {
 	property := object{"node": replication.Node}
 	if replication.Zone > 0 {
@@ -212,8 +216,8 @@ func OpenSegment(replication cluster.Replication, nodeset ...int) Fact {
 	return segments(property, nodeset)
 }
 
-// GrownFrom gives the log a first segment whose only copy is on the node id, and then a segment for
-// each of nodesets, as Nodesets does.
+// GrownFrom describes a cluster that began as a single node. The log's first segment has one copy,
+// on the node with the given id. A segment for each given nodeset follows, as with Nodesets.
 func GrownFrom(id int, nodesets ...[]int) Fact {
 	return chainOf(slices.Insert(nodesets, 0, []int{id}), func(i int) object { return object{"node": min(i+1, 2)} })
 }
@@ -235,8 +239,8 @@ func chainOf(nodesets [][]int, replicationOf func(index int) object) Fact {
 // SealedOn puts a sealed segment with the given nodeset before the open one.
 func SealedOn(nodeset ...int) Fact { return Nodesets(nodeset, []int{1, 2, 3}) }
 
-// Records makes log servers report that they have count records of the first segment, which is
-// sealed.
+// Records makes the given log servers report that they store the first count records of the first
+// segment, and that this segment is sealed.
 func Records(count int, ids ...int) Fact {
 	var rows []any
 	for _, id := range ids {
@@ -247,8 +251,8 @@ func Records(count int, ids ...int) Fact {
 	return func(d *draft) { d.files["restatectl/sql-loglet_workers.json"] = rows }
 }
 
-// Samples adds two progress samples, 4 s apart. Each lists the applied LSNs of the leader on N1,
-// and of the followers on N2 and so on.
+// Samples adds two measurements of the partition's progress, taken 4 s apart. Each argument lists
+// the applied LSN of each replica: first the leader on N1, then the followers on N2, N3 and so on.
 func Samples(first, second []int) Fact {
 	var rows []any
 	for number, sample := range [][]int{first, second} {
@@ -262,7 +266,8 @@ func Samples(first, second []int) Fact {
 	return func(d *draft) { d.files[samplesFile] = rows }
 }
 
-// LeaderSamples is like Samples for an older capture script, which sampled only the leader.
+// LeaderSamples adds two measurements of the leader's applied LSN, as an older capture script took
+// them. Unlike Samples, it adds none for the followers.
 func LeaderSamples(first, second int) Fact {
 	return func(d *draft) { d.files[samplesFile] = []any{sampleRow(1, 1, first), sampleRow(2, 1, second)} }
 }
@@ -276,8 +281,8 @@ func sampleRow(number, node, applied int) object {
 	})
 }
 
-// IngressTimesOut adds a test read of the partition through each of N1 to N4. Those through the
-// nodes ids time out, and the others get a response.
+// IngressTimesOut adds a test read of the partition through the ingress of each of N1 to N4. The
+// reads through the given nodes time out, and the others get a response.
 func IngressTimesOut(ids ...int) Fact {
 	var rows []any
 	for id := 1; id <= 4; id++ {
@@ -329,7 +334,7 @@ func OtherDestination(id int, value string) Fact {
 
 const usualDestination = "s3://bucket"
 
-// FailedQueries records that SQL queries of the capture failed.
+// FailedQueries adds a capture record which states that the given SQL queries failed.
 func FailedQueries(queries ...string) Fact {
 	var asked []any
 	for _, query := range queries {
@@ -343,7 +348,8 @@ func FailedQueries(queries ...string) Fact {
 	}
 }
 
-// Capture edits the capture once it has been read. The indexes that its methods use stay as they were.
+// Capture returns a Fact that calls edit on the parsed capture, after the facts that change files.
+// The lookup indexes of the capture are not rebuilt, so methods that use them may miss the edit.
 func Capture(edit func(*evidence.Capture)) Fact {
 	return func(d *draft) { d.edits = append(d.edits, edit) }
 }
@@ -363,7 +369,8 @@ func Follower(edit func(*evidence.ProcessorStatus)) Fact {
 	return Capture(func(c *evidence.Capture) { edit(&c.Live.Processors[1]) })
 }
 
-// FollowerAheadOfLog parks the replica on N2, because it has applied records that the log lacks.
+// FollowerAheadOfLog makes the replica on N2 report that it is broken, because it has applied
+// records that the log lacks.
 var FollowerAheadOfLog = Follower(func(p *evidence.ProcessorStatus) { p.BrokenReason = "ahead_of_log" })
 
 // ReplicasBehind makes all replicas report that they are catching up from LSN 1.
@@ -378,7 +385,7 @@ func Sequencer(id cluster.NodeID) Fact {
 	return Capture(func(c *evidence.Capture) { c.Logs.Get(0).Tail().Sequencer.ID = id })
 }
 
-// LocalSegment gives the first segment the local provider.
+// LocalSegment turns the first segment into one of the local loglet provider, which has no nodeset.
 var LocalSegment = Capture(func(c *evidence.Capture) {
 	first := c.Logs.Get(0).Head()
 	first.Kind, first.Placement = snapshots.Local, nil
@@ -411,7 +418,7 @@ var ExternalStore = Capture(func(c *evidence.Capture) {
 	}
 })
 
-// FatalError ends the server log of a node with an error.
+// FatalError makes the server log of the given node end with a fatal error.
 func FatalError(id cluster.NodeID, reason serverlog.Reason) Fact {
 	process := &serverlog.Process{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}}
 	return Capture(func(c *evidence.Capture) {

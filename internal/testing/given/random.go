@@ -9,8 +9,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// RandomLogServers gives the nodes random locations, and some of them another storage state, no
-// log-server role, or a tombstone. Several nodes are usually alike.
+// RandomLogServers gives the nodes random locations. Some nodes also get a random storage state,
+// lose the log-server role, or are removed. Usually, several nodes end up with the same properties.
 func RandomLogServers(random *rand.Rand) Fact {
 	var facts []Fact
 	locations := []string{"eu.a", "eu.b", "us.a", ""}[:1+random.IntN(4)]
@@ -72,7 +72,8 @@ func RandomChain(random *rand.Rand) Fact {
 	)
 }
 
-// SeparatePlacements gives each segment of the only log a copy of its placement.
+// SeparatePlacements gives each segment of the only log its own copy of its Placement, so that no
+// two segments share a pointer. Tests compare the results with those for SharedPlacements.
 var SeparatePlacements = Capture(func(capture *evidence.Capture) {
 	segments := capture.Logs.Get(0).Segments
 	for i := range segments {
@@ -80,8 +81,8 @@ var SeparatePlacements = Capture(func(capture *evidence.Capture) {
 	}
 })
 
-// SharedPlacements gives the segments of the only log one placement for each nodeset. They all have
-// the same replication.
+// SharedPlacements makes the segments of the only log that have equal nodesets point to the same
+// Placement. It assumes that all segments have the same replication.
 var SharedPlacements = Capture(func(capture *evidence.Capture) {
 	segments := capture.Logs.Get(0).Segments
 	for i := range segments {
