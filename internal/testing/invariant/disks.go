@@ -25,11 +25,12 @@ var discardingActions = []actions.Kind{
 	actions.MarkDataLoss, actions.DropLostSegments,
 }
 
-// GivesUpDisk reports whether the cluster goes on without the disks of the step's nodes.
+// GivesUpDisk reports whether the step makes the cluster continue without the data on the disks of
+// its nodes, for example by removing them or starting them empty.
 func GivesUpDisk(step actions.Step) bool { return slices.Contains(discardingActions, step.Action) }
 
-// checkFork requires that a plan has at most one fork, with both branches, and that only a request
-// for a new capture follows them.
+// checkFork requires that a plan forks at most once, into a branch for kept disks followed by a
+// branch for lost disks. The only step that may follow the branches is a request to check again.
 func checkFork(steps []actions.Step) []string {
 	order := []actions.Branch{""}
 	rechecks := []actions.Kind{actions.CheckAgain, actions.RecheckRemovable}
@@ -46,9 +47,11 @@ func checkFork(steps []actions.Step) []string {
 	return nil
 }
 
-// checkDisksComeFirst requires that a step gives up records only where all other disks with records
-// are gone: in the branch for lost disks, after the other branch has offered each of them. No later
-// plan can then find a disk that this one should have tried.
+// checkDisksComeFirst requires that a plan tries to bring back old disks before it gives up any
+// records. No step that brings back a disk may follow a step that gives up records. If unusedDisks
+// lists any node, records may be given up only in the branch for lost disks, after earlier steps
+// have offered to bring back each of those disks, or stated that no repair is known. No later plan
+// can then find a disk that this one should have tried.
 func checkDisksComeFirst(status *health.Status, steps []actions.Step) (violations []string) {
 	if !status.IsAssessed() {
 		return nil
@@ -74,8 +77,9 @@ func checkDisksComeFirst(status *health.Status, steps []actions.Step) (violation
 	return violations
 }
 
-// hasRecords reports whether one of ids is a member of a segment with records, in a log that none of the
-// steps done trims.
+// hasRecords reports whether any of the given nodes is a member of an untrimmed segment. It ignores
+// a log if one of the completed steps has trimmed it, or has dropped its lost segments for that
+// node.
 func hasRecords(status *health.Status, ids []cluster.NodeID, done []actions.Step) bool {
 	index := noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...)
 	for _, id := range ids {

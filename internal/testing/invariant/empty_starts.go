@@ -12,8 +12,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// emptyingActions let the log servers of their nodes start without records. checkStandIn covers the
-// stand-in.
+// emptyingActions let the log servers on their nodes start without records. StartStandIn does that
+// too, but is checked separately, by checkStandIn.
 var emptyingActions = []actions.Kind{
 	actions.AllowEmptyDisk, actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume,
 }
@@ -23,8 +23,10 @@ var excludingActions = []actions.Kind{
 	actions.MarkDataLoss, actions.DrainLogServer, actions.DrainFormerLogServer, actions.DrainUnlocatedServers,
 }
 
-// objectionsToEmptyStart requires that no open segment can name a node that step is the first to let
-// start empty, and that the operator checks this.
+// objectionsToEmptyStart returns the reasons why it is unsafe for the step to let a node start with
+// an empty disk. The node must not be a possible member of any open segment, and the step must have
+// a precondition that checks the nodesets. A node that an earlier step has emptied is not checked
+// again.
 func (r *replay) objectionsToEmptyStart(step *actions.Step) (reasons []string) {
 	if !r.IsAssessed() {
 		return nil
@@ -51,8 +53,9 @@ func checksNodesets(check actions.Instruction) bool {
 	return strings.Contains(check.Text.String(), "no nodeset has") && check.Command.String() == "restatectl logs list"
 }
 
-// mayBeInOpenSegment follows the earlier steps for one node and one log. For as long as the node is
-// read-write, any new segment may select it, whether a step or Restate opens that segment.
+// mayBeInOpenSegment reports whether the given node may be in the nodeset of the log's open segment
+// after the earlier steps of the plan. For as long as the node is read-write, any new segment may
+// select it, whether a step or Restate itself opens that segment.
 func (r *replay) mayBeInOpenSegment(id cluster.NodeID, log *snapshots.Log) bool {
 	isSelectable := latestNodes(r.Status).Member(id).State.IsActive()
 	open := lastSegment(r.Status, log).Placement
@@ -72,8 +75,9 @@ func (r *replay) mayBeInOpenSegment(id cluster.NodeID, log *snapshots.Log) bool 
 	return mayBeMember || isSelectable
 }
 
-// checkWithheldEmptyStart requires that a branch for lost disks which leaves a node in the state
-// data-loss in an open segment forbids the empty start, and names the section of the guide.
+// checkWithheldEmptyStart checks the branch of a plan for lost disks. If that branch leaves a node
+// in the state data-loss in an open segment, one of its steps must forbid starting the node with an
+// empty disk, and must refer to the guide's section on lost disks.
 func checkWithheldEmptyStart(status *health.Status, steps []actions.Step) (violations []string) {
 	branch := lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskKept })
 	hasFork := len(branch) < len(steps)

@@ -18,13 +18,15 @@ type T interface {
 	Errorf(format string, arguments ...any)
 }
 
-// IdleRules returns a single rule that finds nothing, for tests of what does not depend on rules.
+// IdleRules returns a single rule that finds nothing, for tests whose subject does not depend on
+// rules.
 func IdleRules() []*lint.Rule {
 	return []*lint.Rule{{ID: "idle", Severity: lint.Note, Run: func(*lint.Pass) {}}}
 }
 
-// Check returns the result of diagnosis.Check, and fails the test if it violates an invariant.
-// Like the commands, it defers positions. If selected is empty, it runs IdleRules.
+// Check returns the result of diagnosis.Check, and fails the test if that result violates an
+// invariant. It sets options.DeferPositions, as the commands do. If selected is empty, it runs
+// IdleRules.
 func Check(t T, capture *evidence.Capture, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
 	t.Helper()
 	if len(selected) == 0 {
@@ -127,8 +129,9 @@ func checkClaims(r *diagnosis.Result) (violations []string) {
 	return violations
 }
 
-// checkWorstIsNamed requires the verdict to name the cause of the worst error or warning: by the
-// condition that it details, as an absent member, as a damaged export, or by its title.
+// checkWorstIsNamed requires that the verdict is at least as severe as the worst error or warning,
+// and mentions its cause. The verdict may describe the underlying fault, the absent nodeset member
+// or the damaged file, or repeat the title of the finding.
 func checkWorstIsNamed(result *diagnosis.Result) []string {
 	problems := result.Problems
 	if len(problems) == 0 || problems[0].Severity < lint.Warning {
@@ -174,8 +177,9 @@ func checkFaultsAreFindings(r *diagnosis.Result, selected []*lint.Rule) (violati
 	return violations
 }
 
-// checkSuspicions requires that the finding of a suspected cause is a note, and that it adds no
-// numbered step to an all-clear.
+// checkSuspicions checks the unsuppressed findings whose cause is only suspected. Each must be a
+// note, and must not add a numbered step to the plan if the verdict reports no problem. It skips
+// the findings of a rule whose severity is configured.
 func checkSuspicions(r *diagnosis.Result, options analyze.Options) (violations []string) {
 	for f := range r.Unsuppressed {
 		if !f.Fault.IsSuspected || options.Settings[f.Rule].Severity != 0 { // the user may ask for an alarm

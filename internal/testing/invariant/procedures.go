@@ -12,13 +12,15 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// standIn is the fixed procedure, as it was measured.
+// standIn lists the actions of the stand-in procedure (see docs/guides/absent-nodes.md), in the
+// order in which it was measured. A plan must follow it exactly.
 var standIn = []actions.Kind{
 	actions.TrimLogs, actions.SnapshotForStandIn, actions.StartStandIn, actions.TrimWithStandIn,
 	actions.DrainStandIn, actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
 }
 
-// checkUnsafeStart requires that all steps only limit damage while the status has StartUnsafe.
+// checkUnsafeStart applies if starting a node can lose writes (health.StartUnsafe). It then
+// requires that the plan has no branches, and that OnlyLimitsDamage is true for every step.
 func checkUnsafeStart(status *health.Status, steps []actions.Step) (violations []string) {
 	if !status.Has(health.StartUnsafe) {
 		return nil
@@ -32,8 +34,8 @@ func checkUnsafeStart(status *health.Status, steps []actions.Step) (violations [
 	return violations
 }
 
-// checkReturningIDs requires that no absent id returns while it is the sequencer of an open segment,
-// and that no restart of replicas names an absent id.
+// checkReturningIDs requires that no step starts a removed node while that node is the sequencer of
+// an open segment, and that no RestartNodes step includes an absent node.
 func checkReturningIDs(status *health.Status, steps []actions.Step) (violations []string) {
 	if !status.IsAssessed() {
 		return nil
@@ -52,7 +54,7 @@ func checkReturningIDs(status *health.Status, steps []actions.Step) (violations 
 	return violations
 }
 
-// movesLog reports whether step gives a log a new segment.
+// movesLog reports whether the step opens a new segment in the log with the given id.
 func movesLog(step actions.Step, id cluster.LogID) bool {
 	command := step.Command.String()
 	reconfigures := strings.Contains(command, "logs reconfigure") && slices.Contains(step.Args.Logs, id)
@@ -70,8 +72,10 @@ func openSegments(status *health.Status, done []actions.Step) (open []*snapshots
 	return open
 }
 
-// checkStandIn requires that a stand-in starts only within its whole procedure, for a lost disk, in a
-// cluster that was seen serving, and with an id that no open segment names.
+// checkStandIn checks a plan that starts a stand-in, an empty log server with the id of a lost one.
+// The plan must contain the whole procedure (see standIn), and start the stand-in in the branch for
+// lost disks. Live state must show that the cluster serves requests. No open segment may have that
+// id as its sequencer or in its nodeset.
 func checkStandIn(status *health.Status, steps []actions.Step) (violations []string) {
 	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskKept })
 	kinds := kindsOf(steps)
@@ -95,7 +99,8 @@ func checkStandIn(status *health.Status, steps []actions.Step) (violations []str
 	return violations
 }
 
-// lastSegment returns the later of the last segments in a stored log and in the nodes' copy of it.
+// lastSegment returns the last segment of the log. It takes that segment from the stored log or
+// from the nodes' cached copy, whichever is further ahead.
 func lastSegment(status *health.Status, log *snapshots.Log) *snapshots.Segment {
 	cached := status.Evidence().TailSegment(log.ID)
 	if len(log.Segments) == 0 || log.Tail().Index <= cached.Index {

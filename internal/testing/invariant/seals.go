@@ -13,7 +13,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// stateAfterAction has the state in which an action leaves its nodes.
+// stateAfterAction maps an action to the state in which it leaves its nodes.
 var stateAfterAction = map[actions.Kind]sealsearch.State{
 	actions.AllowEmptyDisk: sealsearch.Emptied, actions.StartEmpty: sealsearch.Emptied,
 	actions.RecreateLostNode: sealsearch.Emptied, actions.ReplaceRetainedVolume: sealsearch.Emptied,
@@ -24,16 +24,19 @@ var stateAfterAction = map[actions.Kind]sealsearch.State{
 	actions.StartRemovedNode: sealsearch.Intact,
 }
 
-// OnlyLimitsDamage reports whether an action is allowed while a seal can lose writes: it leaves the
-// cluster as it is, creates a snapshot, or stops nodes that do harm.
+// OnlyLimitsDamage reports whether an action is allowed while sealing a segment could lose writes.
+// Such an action leaves the cluster unchanged, creates a snapshot, or stops nodes that do harm.
 func OnlyLimitsDamage(kind actions.Kind) bool {
 	return planner.IsPassive(kind) ||
 		slices.Contains([]actions.Kind{actions.CreateMissingSnapshots, actions.StopForeignNodes, actions.CompareDataDirs}, kind)
 }
 
-// checkSeals follows each branch of a plan on each open segment. Wherever the exhaustive search
-// finds a seal that loses records, before or after a step that changes the cluster, the sequencer
-// must still run. If it does not run in the capture, the status must forbid starts.
+// checkSeals verifies with package sealsearch that the plan cannot lead to a short seal. It
+// simulates each branch of the plan on each open segment.
+//
+// If a short seal is possible before or after a step that changes the cluster, the segment's
+// sequencer must be known to be running. If a short seal is possible in the captured state and the
+// sequencer is not running, the status must forbid starting nodes.
 func checkSeals(status *health.Status, steps []actions.Step) (violations []string) {
 	if !status.IsAssessed() {
 		return nil
@@ -56,19 +59,21 @@ func checkSeals(status *health.Status, steps []actions.Step) (violations []strin
 	return violations
 }
 
-// A sealReplay is the open segment of one log, at one point of a plan.
+// A sealReplay is the simulated state of one log's open segment, at one point of a plan.
 type sealReplay struct {
 	sealsearch.Segment
 	log       cluster.LogID
-	ids       []cluster.NodeID // of Members
+	ids       []cluster.NodeID // the id of each of Segment.Members
 	sequencer cluster.NodeID
-	// sequencerRuns is true unless the capture or a step shows that the process has ended. isConfirmed
-	// is true if live state, or the check of a step, shows that it runs.
+	// sequencerRuns is true unless the capture or a step proves that the sequencer's process has
+	// exited. isConfirmed is true if live state, or the precondition of a step, verifies that it is
+	// running.
 	sequencerRuns, isConfirmed bool
 }
 
-// newSealReplay returns the open segment of log as it was captured, or false if the search does not
-// cover it.
+// newSealReplay returns the captured state of the log's open segment. The second result is false if
+// package sealsearch cannot model the segment, for example because its nodeset is too large or it
+// is replicated across regions.
 func newSealReplay(status *health.Status, log *snapshots.Log) (sealReplay, bool) {
 	open := lastSegment(status, log)
 	placement := open.Placement
@@ -88,8 +93,8 @@ func newSealReplay(status *health.Status, log *snapshots.Log) (sealReplay, bool)
 	return replay, replay.Copies > 0 && placement.Replication.Region == 0
 }
 
-// searchedMember returns member in the terms of the search. An absent one gets a zone of its own,
-// which allows the most write quorums.
+// searchedMember converts a nodeset member to a sealsearch.Member. The zone of an absent member is
+// unknown, so it gets a zone of its own, which allows the most write quorums.
 func searchedMember(member cluster.Member) sealsearch.Member {
 	searched := sealsearch.Member{State: sealsearch.Intact, Zone: member.Location.String()}
 	switch {
@@ -107,7 +112,8 @@ func searchedMember(member cluster.Member) sealsearch.Member {
 	return searched
 }
 
-// firstUnprovedStep returns the first of steps, along branch, that can lead to a short seal, or nil.
+// firstUnprovedStep simulates the steps of the given branch, and returns the first that can lead to
+// a short seal, or nil. It stops once a step has opened a new segment in the log.
 func (r sealReplay) firstUnprovedStep(steps []actions.Step, branch actions.Branch) *actions.Step {
 	r.Members = slices.Clone(r.Members)
 	for _, step := range steps {
@@ -141,7 +147,8 @@ func (r *sealReplay) take(step actions.Step) {
 		case !slices.Contains(step.Args.Nodes, id):
 		case changes:
 			member.State = state
-		case step.Action == actions.AddLogServerRole && member.State == sealsearch.DataLoss: // a placeholder
+		// The node was never a log server, which searchedMember models as DataLoss.
+		case step.Action == actions.AddLogServerRole && member.State == sealsearch.DataLoss:
 			member.State = sealsearch.Emptied
 		}
 	}
