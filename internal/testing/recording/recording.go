@@ -77,8 +77,9 @@ var (
 	ErrPlanChanged = errors.New("the plan is not the one that was proved")
 )
 
-// Judge returns the differences between a and the entry, or nil. Each wraps one of the errors
-// above. The client refutes no state that is reported as unknown.
+// Judge compares an answer with the entry, and returns the differences as joined errors, or nil.
+// Each wraps ErrRefuted, ErrUnexpected or ErrPlanChanged. What the client saw never contradicts a
+// state that is reported as unknown.
 func (e *Entry) Judge(answer *Answer) error {
 	var errs []error
 	if wrong := answer.Health.RefutedBy(e.Client); len(wrong) > 0 {

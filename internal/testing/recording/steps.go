@@ -24,7 +24,7 @@ type Step struct {
 	Precondition string `json:"-"`
 	// PreconditionCommand shows whether the step applies. A recording does not keep it.
 	PreconditionCommand string `json:"-"`
-	// CanWait is true if only warnings need the step. A recording does not keep it.
+	// CanWait is true if the step repairs only warnings, and no error. A recording does not keep it.
 	CanWait bool `json:"-"`
 	// WasNeedless is true in a recording if the condition of a step did not hold, so that the
 	// operator did nothing. Such a step does not prove its action.
@@ -49,7 +49,8 @@ func (s Step) Nodes() (ids []int) {
 	return ids
 }
 
-// questionPattern also matches the pipelines in older recordings.
+// questionPattern matches a "restate-lint removable" command at the end of a command line. It also
+// accepts "-" as the capture, because older recordings pipe the capture into the command.
 var questionPattern = regexp.MustCompile(`restate-lint (removable \S+) (NEW-CAPTURE|-)$`)
 
 // Question returns the arguments of the restate-lint command with which the step asks for further
@@ -86,8 +87,8 @@ func (s Step) CommandForAnyNode() string {
 	return command
 }
 
-// IsCheck reports whether the step leaves the cluster as it is. ReadGuide does not, because the
-// operator goes on to follow the guide.
+// IsCheck reports whether the step leaves the cluster unchanged. A ReadGuide step does not count as
+// a check, because the operator goes on to follow the guide.
 func (s Step) IsCheck() bool {
 	isPassive := planner.IsPassive(s.Action) || slices.Contains(formerChecks, s.Action)
 	return isPassive && s.Action != actions.ReadGuide && !s.HasChangingCommand()
@@ -96,9 +97,10 @@ func (s Step) IsCheck() bool {
 // IsManual reports whether the step changes the cluster only through work that has no command.
 func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
 
-// Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
-// its action and nodes. It omits checks, immediate repeats, which node a command goes through, and
-// how long it waits for its answer.
+// Changes lists, in order, the changes that the given steps make to the cluster. Each entry is a
+// step's command, or the action and the nodes of a manual step. Checks and immediate repeats are
+// omitted, and so are the options of a command that select a node to connect to or set the timeout
+// of a snapshot.
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {
@@ -119,8 +121,8 @@ type Situation struct {
 	IsDiskLost bool `json:"disk_lost,omitempty"`
 	// Kept are the nodes that do not run, and whose old disks exist.
 	Kept []int `json:"kept,omitempty"`
-	// StayDown are the nodes that the operator does not start yet, although their disks exist. The
-	// steps that can wait are then left out too.
+	// StayDown are the nodes that the operator does not start yet, although their disks exist. If
+	// there are any, the operator also skips the steps for which Step.CanWait is true.
 	StayDown []int `json:"stay_down,omitempty"`
 	// Note is a rule whose findings the operator resolves even if they are only notes.
 	Note string `json:"note,omitempty"`
