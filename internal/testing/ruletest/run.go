@@ -168,7 +168,9 @@ var (
 	metadataWritePattern = regexp.MustCompile(`metadata (put|patch)`)
 )
 
-// checkCommand fails the test unless the operator can safely paste command, from a step of f.
+// checkCommand fails the test unless the operator can safely paste the given command, which comes
+// from a step of the finding f. The command must run a known program, must not write metadata
+// directly, and must not contain a comment.
 func checkCommand(t *testing.T, f lint.Finding, command string) {
 	t.Helper()
 	if !knownProgramPattern.MatchString(command) {
