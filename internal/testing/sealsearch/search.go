@@ -5,11 +5,13 @@ import "math/bits"
 // A State is the state of one member of a nodeset.
 type State string
 
-// The states.
+// The states of a member. A placeholder is an empty node that registers the id of a removed member
+// and is then stopped, so that the id counts as a member but never responds. See
+// docs/guides/absent-nodes.md.
 const (
 	Intact   State = "intact"    // runs on its own disk, but may have missed records
-	Down     State = "down"      // the same, once it starts
-	DataLoss State = "data-loss" // also a machine that is gone, and a stopped placeholder
+	Down     State = "down"      // like Intact, once it starts
+	DataLoss State = "data-loss" // also a machine that is gone, or a stopped placeholder
 	Emptied  State = "emptied"   // provisioning or read-write, on an empty disk
 	Disabled State = "disabled"
 	Removed  State = "removed"
@@ -19,7 +21,8 @@ const (
 // States lists all states.
 var States = []State{Intact, Down, DataLoss, Emptied, Disabled, Removed, Unknown}
 
-// A Member is a member of a nodeset. Zone is where it was when the records were written, or "".
+// A Member is a member of a nodeset. Zone is the zone in which the node was when the records were
+// written, or "" if it had none.
 type Member struct {
 	State State
 	Zone  string
@@ -41,7 +44,7 @@ type Segment struct {
 	Copies, Zones int
 }
 
-// A set has one bit for each index in Segment.Members.
+// A set is a subset of Segment.Members, as a bit mask of their indexes.
 type set uint
 
 func (s Segment) all() set { return 1<<len(s.Members) - 1 }
@@ -70,7 +73,9 @@ func (s Segment) isWriteQuorum(chosen set) bool {
 	return bits.OnesCount(uint(chosen)) >= s.Copies && len(s.zonesOf(chosen)) >= s.Zones
 }
 
-// isFMajority reports whether responses has enough nodes, or else enough whole zones.
+// isFMajority reports whether the responding members suffice to seal the segment. That is the case
+// if the remaining members are too few for a write quorum, or span too few zones for one. Removed
+// and disabled members are not counted.
 func (s Segment) isFMajority(responses set) bool {
 	counted := s.where(Member.isCounted)
 	if bits.OnesCount(uint(responses)) > max(bits.OnesCount(uint(counted))-s.Copies, 0) {
@@ -86,13 +91,16 @@ func (s Segment) isFMajority(responses set) bool {
 	return s.Zones > 0 && whole > max(len(zones)-s.Zones, 0)
 }
 
-// WasWritable reports whether the whole nodeset is a write quorum.
+// WasWritable reports whether the segment could ever accept a write, that is, whether the whole
+// nodeset is a write quorum.
 func (s Segment) WasWritable() bool { return s.isWriteQuorum(s.all()) }
 
 // CanSeal reports whether the members that can respond are an f-majority.
 func (s Segment) CanSeal() bool { return s.isFMajority(s.where(Member.canRespond)) }
 
-// CanLose reports whether some f-majority misses all remaining copies of some write quorum.
+// CanLose reports whether a seal can lose an acknowledged record that still exists. That is the
+// case if a write quorum may have stored the record, and some f-majority of responding members
+// includes none of the disks that still hold it.
 func (s Segment) CanLose() bool {
 	responders, disks := s.where(Member.canRespond), s.where(Member.hasDisk)
 	var seals []set
