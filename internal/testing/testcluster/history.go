@@ -14,7 +14,8 @@ type History struct {
 	name    string
 	version int
 	nodes   [5]historyNode
-	// nodesets has the members of all segments of each log, and trimmed the number that are gone.
+	// nodesets lists, for each log, the nodeset of every segment that it ever had. trimmed is the
+	// number of leading segments of each log that have been trimmed.
 	nodesets [2][][]string
 	trimmed  [2]int
 }
@@ -43,8 +44,9 @@ func NewHistory() *History {
 	return m
 }
 
-// Apply takes one of RoutineSteps or HarmfulSteps, or the step "another cluster". id is a node from
-// 2 to 5, because N1 is the sequencer. log is 0 or 1.
+// Apply changes the cluster by one step, which is one of RoutineSteps or HarmfulSteps, or "another
+// cluster". id is the node that the step affects, from 2 to 5, because N1 is the sequencer. log is
+// the affected log, 0 or 1.
 func (m *History) Apply(step string, id, log int) {
 	node, chain := &m.nodes[id-1], m.nodesets[log]
 	editOut := func(nodeset []string) []string { return lists.Without(nodeset, []string{fmt.Sprint(id)}) }
@@ -76,7 +78,7 @@ func (m *History) Apply(step string, id, log int) {
 	}
 }
 
-// Export returns the two documents of the cluster as it is now.
+// Export returns nodes_config.json and bifrost_config.json for the current state of the cluster.
 func (m *History) Export() fstest.MapFS {
 	var nodes, names, logs []string
 	for i, node := range m.nodes {

@@ -34,8 +34,8 @@ type Cluster struct {
 	// NodesetSize is the number of members per nodeset (default 3). Removed nodes can be members
 	// too.
 	NodesetSize int
-	// SegmentsPerNodeset is the number of consecutive segments that have the same members (default
-	// 1). As in a real chain, each of them has a new leader, which moves to the front of the
+	// SegmentsPerNodeset is the number of consecutive segments that have the same members (default 1).
+	// As in a real log, each of these segments has a new leader, which is moved to the front of the
 	// nodeset.
 	SegmentsPerNodeset int
 	// IntactTails gives the last segment of every log a nodeset of registered nodes, as Restate
