@@ -1,4 +1,4 @@
-// Package testtool finds the outside programs that tests run. Only Go is needed to test this module,
-// so a test is skipped where its program is missing. CI sets REQUIRE_TOOLS, which turns that into a
-// failure, so that no test is skipped unnoticed.
+// Package testtool finds the external programs that tests run. Testing this module requires only
+// Go, so a test is skipped if its program is missing. CI sets the environment variable
+// REQUIRE_TOOLS, which makes such a test fail instead, so that no test is skipped unnoticed.
 package testtool

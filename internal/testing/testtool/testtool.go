@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Require returns the path of the Unix program name. Without the program, it skips the test, or
-// fails it if REQUIRE_TOOLS is set. The workflow ci.yml must install every such program.
+// Require returns the path of the named Unix program. If the program is missing, Require skips the
+// test, or fails it if REQUIRE_TOOLS is set. The workflow ci.yml must install every such program.
 func Require(t testing.TB, name string) string {
 	t.Helper()
 	if _, err := find(name); err != nil && isRequired() {
@@ -19,7 +19,8 @@ func Require(t testing.TB, name string) string {
 	return Optional(t, name)
 }
 
-// Optional is like Require for a program that CI does not install: it never fails the test.
+// Optional returns the path of a Unix program that CI does not install. If the program is missing,
+// it skips the test, even if REQUIRE_TOOLS is set.
 func Optional(t testing.TB, name string) string {
 	t.Helper()
 	path, err := find(name)
@@ -30,7 +31,8 @@ func Optional(t testing.TB, name string) string {
 }
 
 // ScriptCondition evaluates the testscript condition [tool:NAME], which holds if the program NAME
-// is installed. It returns an error for any other condition, and where Require would fail.
+// is installed. It returns an error for any other condition, and for a missing program if
+// REQUIRE_TOOLS is set.
 func ScriptCondition(condition string) (bool, error) {
 	name, ok := strings.CutPrefix(condition, "tool:")
 	if !ok {
