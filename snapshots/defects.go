@@ -12,19 +12,20 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A defect is a value in nodes_config or bifrost_config that is missing, null where Restate writes
-// no null, of the wrong type, or otherwise impossible, or a chain that violates an invariant. The
-// readers keep everything around it.
+// A defect is a mistake in nodes_config or bifrost_config: a value that is missing, wrongly null,
+// of the wrong type or otherwise impossible, or a chain that violates an invariant. A defect does
+// not stop the decoding of the rest of the document.
 type defect struct {
 	pos text.Position
 	// place is a prefix for reason, such as "in a segment of log 1, ". It may be empty.
 	place string
-	// reason names the value and its expected form.
+	// reason describes the wrong value and the form that it should have.
 	reason string
 	flaw   documents.Flaw
 }
 
-// flawOfValue classifies an unreadable value. isAbridged is set for a key that a file lacks.
+// flawOfValue returns the kind of defect for a value that could not be read: MissingKey if the file
+// omits the key (isAbridged is true), and WrongValue otherwise.
 func flawOfValue(isAbridged bool) documents.Flaw {
 	if isAbridged {
 		return documents.MissingKey
@@ -39,9 +40,13 @@ func worstFlaw(defects []defect) (worst documents.Flaw) {
 	return worst
 }
 
-// HasDamagedTopology answers whether the steps that change the cluster must be withheld:
-// nodes_config or bifrost_config has a defect, is cut off, or has a value that is not understood.
-// It is false for a document that was not captured, or that the metadata store did not deliver.
+// HasDamagedTopology reports whether nodes_config or bifrost_config is malformed or truncated, or
+// contains a value that restate-lint does not understand. Callers must then not recommend steps
+// that change the cluster, because the unreadable part may rule them out.
+//
+// A document that was not captured, or that the metadata store did not deliver, is not damaged.
+// However, if either document is missing, a malformed file of unknown kind counts as damage,
+// because it may be that document.
 func (s *Snapshot) HasDamagedTopology() bool {
 	lacksDocument := s.Nodes == nil || s.Logs == nil
 	isDamage := func(gap documents.Gap) bool {
@@ -52,19 +57,21 @@ func (s *Snapshot) HasDamagedTopology() bool {
 		slices.ContainsFunc(s.UnknownValues, func(value UnknownValue) bool { return value.Kind.HasNodesOrNodesets() })
 }
 
-// HasDefect answers whether a value in the document of the given kind may be wrong or missing, even
-// if IsFullyCaptured finds all its entries. Only nodes_config and bifrost_config can have a defect.
+// HasDefect reports whether the document of the given kind contains a wrong or missing value, or a
+// chain that violates an invariant. That is possible even if IsFullyCaptured is true. Only
+// nodes_config and bifrost_config are checked for defects.
 func (s *Snapshot) HasDefect(kind documents.Kind) bool { return slices.Contains(s.defective, kind) }
 
-// IsAbridged reports whether the anomaly is a key that is missing from a file with nodes_config or
-// bifrost_config. That says nothing about the stored document, because a file may have been
-// shortened or written by hand.
+// IsAbridged reports whether the anomaly is a key that is missing from an exported nodes_config or
+// bifrost_config. The file may have been shortened or written by hand, so the document in the
+// metadata store may be intact.
 func (a Anomaly) IsAbridged() bool {
 	return a.MissingKey != "" && a.Document.Kind.HasNodesOrNodesets() && !a.Document.IsStoreValue
 }
 
-// MayHaveNewerFormat reports whether log does not parse, and comes from a release that is newer
-// than all known ones. Nothing in such a log is a defect.
+// MayHaveNewerFormat reports whether the given log could not be fully parsed, and the cluster runs
+// a newer Restate release than restate-lint knows. The release may have changed the format, so
+// nothing in such a log is reported as a defect.
 func (s *Snapshot) MayHaveNewerFormat(log *Log) bool {
 	return !s.NewerRelease().IsZero() && !log.IsParsed()
 }
@@ -72,8 +79,8 @@ func (s *Snapshot) MayHaveNewerFormat(log *Log) bool {
 // maxDefectGaps is the number of distinct defects of one document that get a gap of their own.
 const maxDefectGaps = 20
 
-// findDefects adds gaps for the defects of nodes_config and bifrost_config, so that no command
-// passes the capture.
+// findDefects adds gaps for the defects of nodes_config and bifrost_config. The gaps keep every
+// command from reporting that the capture passed.
 func (s *Snapshot) findDefects() {
 	if s.Nodes != nil {
 		s.addDefectGaps(documents.NodesConfig, s.Nodes.Document, s.invalidValues(s.Nodes.Document, s.Anomalies))
@@ -93,8 +100,10 @@ func (s *Snapshot) findDefects() {
 	s.addUndecodableLogsGap(undecodable)
 }
 
-// invalidValues returns the defects of d among anomalies. A newer release may write what looks like
-// one: see findUnparsedValues.
+// invalidValues returns a defect for each of the given anomalies that is an invalid value in d. It
+// returns nil unless d is nodes_config or bifrost_config. It also returns nil if the cluster runs a
+// newer release than restate-lint knows, for which the values may be valid; findUnparsedValues
+// records them instead.
 func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (defects []defect) {
 	if len(anomalies) == 0 || !d.Kind.HasNodesOrNodesets() || !s.NewerRelease().IsZero() {
 		return nil
@@ -111,11 +120,13 @@ func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (de
 	return defects
 }
 
-// defectsOfLog returns the defects in the entry of log. Parameters that are not JSON at all do not
-// count, because they may have the format of a later release. They are returned in undecodable.
+// defectsOfLog returns the defects in the entry of the given log. Segments in an unknown format,
+// such as those whose parameters are not JSON at all, are returned separately in undecodable,
+// because a later release may have written them.
 func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []defect) {
 	defects = s.invalidValues(log.document, log.Anomalies)
-	// The zero that stands for a wrong value violates invariants too, but is no second defect.
+	// An unreadable value is decoded as zero, which may violate an invariant of the chain. Do not
+	// report that as a second defect.
 	hasPlaceholders := worstFlaw(defects) == documents.WrongValue
 	if log != s.Logs.Get(log.ID) {
 		defects = append(defects,
@@ -135,7 +146,7 @@ func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []defect) {
 			mistake := defect{v.pos(i), fmt.Sprintf("in a segment of log %d, ", log.ID), v.reason, v.flaw}
 			if v.flaw != 0 {
 				defects = append(defects, mistake)
-			} else if log.Segments[i].Kind != UnknownKind || !hasPlaceholders { // or else an anomaly states it
+			} else if log.Segments[i].Kind != UnknownKind || !hasPlaceholders { // else already an anomaly
 				undecodable = append(undecodable, mistake)
 			}
 		}
@@ -143,7 +154,7 @@ func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []defect) {
 	return defects, undecodable
 }
 
-// describe returns a clause that names an invalid value and its expected form.
+// describe returns a clause for messages that states the invalid value and its expected form.
 func (a Anomaly) describe() string {
 	if a.MissingKey != "" {
 		return fmt.Sprintf("%q is missing: the %s must be %s", a.MissingKey, a.Subject, a.Expected)
@@ -151,8 +162,10 @@ func (a Anomaly) describe() string {
 	return "the " + a.Subject + " is " + a.Value + ", expected " + a.Expected
 }
 
-// addDefectGaps adds located gaps for the first of defects, which may be empty. Defects with the
-// same reason share a gap. d is the document of the given kind, or the table that stands in for it.
+// addDefectGaps adds gaps with line and column for the given defects, if there are any, and records
+// the defects for Mistakes. Defects with the same reason share a gap. Beyond maxDefectGaps gaps,
+// the remaining defects are only counted. d is the document of the given kind, or the query result
+// that replaces it.
 func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, defects []defect) {
 	if len(defects) == 0 {
 		return
@@ -180,9 +193,11 @@ func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, def
 	s.Gaps = append(s.Gaps, gaps...)
 }
 
-// addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded, unless
-// another gap of the log metadata explains that. malformed lists those of the segments that do not
-// come from a newer release, as far as the capture shows.
+// addUndecodableLogsGap adds one gap for all logs with segments that cannot be decoded, unless the
+// log metadata already has a gap for malformed content.
+//
+// The parameter malformed lists the undecodable segments for which the capture gives no sign of a
+// newer Restate release. They are recorded for Mistakes.
 func (s *Snapshot) addUndecodableLogsGap(malformed []defect) {
 	var ids []cluster.LogID
 	for log := range s.Logs.All() {

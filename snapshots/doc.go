@@ -1,7 +1,8 @@
-// Package snapshots is the metadata of a Restate cluster, and reads it from the JSON that
+// Package snapshots models the metadata of a Restate cluster, and reads it from the JSON that
 // `restatectl metadata get` prints. Most callers get a Snapshot from load.Open.
 //
-// A Snapshot has four kinds of documents. Each has a file with its model, and one with its reader:
+// A Snapshot holds four kinds of documents. For each kind, this package has one source file with
+// the types, and one with the decoder. These are the metadata keys, the types and their content:
 //
 //	nodes_config     NodesConfiguration  the registered and the removed nodes
 //	bifrost_config   Logs                the segments of each log, with their nodesets
@@ -10,11 +11,12 @@
 //
 // A Builder recognizes documents by their content. It records missing or unreadable data as a
 // documents.Gap, and a value that Restate would not write as an Anomaly, and continues after both.
-// The model keeps only the fields that the analysis needs, with their source positions.
+// A Snapshot keeps only the fields that the analysis needs, with their source positions.
 //
-// All other input belongs to package evidence, which imports this one. Where that input changes the
-// meaning of the metadata, it is stored here as plain values, such as Snapshot.Origin,
-// Snapshot.Cached, Snapshot.Partial and Log.TrimPoint. They are zero for exported documents alone.
+// Package evidence, which imports this package, reads all other input, such as query results and
+// server logs. Where that input changes the meaning of the metadata, it is stored here as plain
+// values, such as Snapshot.Origin, Snapshot.Cached, Snapshot.Partial and Log.TrimPoint. These
+// fields are zero if the capture consists only of exported documents.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package snapshots

@@ -15,8 +15,8 @@ import (
 type Epoch struct {
 	Document  *documents.Document
 	Partition cluster.PartitionID
-	// Epoch is the leader epoch. Restate 1.3 and older did not store it, and used the document
-	// version.
+	// Epoch is the leader epoch, which increases with each new leader. Restate 1.3 and older did not
+	// store it, and used the document version instead.
 	Epoch cluster.LeaderEpoch
 	// Leader is the last node that claimed leadership, or nil if none has. The node may no longer
 	// lead.
@@ -46,8 +46,8 @@ func (e *Epoch) Replicas() (replicas []cluster.NodeID) {
 }
 
 // HasLeaderWithoutReplica reports whether the partition has replicas, and its last leader is in
-// neither the current nor the pending replica set. Measured with Restate 1.8.1: with a frozen
-// election, 6 of 6 such partitions were unavailable.
+// neither the current nor the pending replica set. If leader election is frozen, such a partition
+// is unavailable (measured with Restate 1.8.1, for 6 of 6 partitions).
 func (e *Epoch) HasLeaderWithoutReplica() bool {
 	if e.Leader == nil || e.Current == nil || len(e.Current.ReplicaSet) == 0 {
 		return false
@@ -57,7 +57,7 @@ func (e *Epoch) HasLeaderWithoutReplica() bool {
 
 func compareEpochs(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) }
 
-// An Affinity names the preferred leader of a partition: one node, or any node at a location.
+// An Affinity specifies the preferred leader of a partition: one node, or any node at a location.
 type Affinity struct {
 	// Node is the preferred node. It is unset if Location is set.
 	Node     cluster.NodeID

@@ -25,9 +25,10 @@ func decodeEpoch(d *documents.RawDocument) *Epoch {
 	return e
 }
 
-// partitionOfEpoch returns the partition that epoch metadata belongs to. The key in the store
-// decides, then the id in the leader's claim, and last the file name. The document itself names no
-// partition until the first leader is elected.
+// partitionOfEpoch returns the partition that an epoch metadata document belongs to. It tries the
+// key in the metadata store, then the partition id in the field leader_metadata, and last the file
+// name. The file name is needed because the document contains no partition id until the first
+// leader is elected.
 func partitionOfEpoch(d *documents.RawDocument) (id cluster.PartitionID, isKnown bool) {
 	leader := d.Fields.Get("leader_metadata", "leader")
 	claimed, isValid := text.ExactUint(leader.Get("partition_id"), math.MaxUint16)

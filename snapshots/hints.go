@@ -1,17 +1,19 @@
 package snapshots
 
-// AddressHint accompanies the commands that export documents. They have no address of their own,
-// because restatectl refuses --single-address beside RESTATECTL_ADDRESS, and 1.3.2 lacks it. Behind
-// a forwarded port, an export without that option fails, or reads another cluster.
+// AddressHint is printed with the restatectl commands that export documents, and tells the user to
+// add the address options. The printed commands cannot include --single-address, because restatectl
+// refuses that option if RESTATECTL_ADDRESS is set, and restatectl 1.3.2 lacks it. Yet behind a
+// forwarded port, an export without the option fails, or reads another cluster.
 const AddressHint = "Use the same address options as before."
 
-// ReplacementHint follows the advice to export a damaged document again. All files in a folder form
-// one capture, so the old file must leave. It is kept because it may be the only evidence.
+// ReplacementHint is printed after the advice to export a damaged document again. All files in a
+// folder form one capture, so the user must move the old file out of the folder. It must not be
+// deleted, because it may be the only evidence.
 const ReplacementHint = "To use the new export, move the old file out of the capture's folder and keep it, " +
 	"then give the new file its name and place."
 
-// ExportHint tells the user how to obtain usable input. It ends the error for input that is not
-// understood, unless that has a more specific hint.
+// ExportHint tells the user how to obtain usable input. It is appended to the error message for
+// unrecognized input, unless a more specific hint applies.
 const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
 	"and `restatectl metadata get -k nodes_config`, " +
 	"or take a full capture on a node with `restate-lint capture | sh > NEW-CAPTURE`"

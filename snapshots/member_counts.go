@@ -9,8 +9,8 @@ import (
 // countsPending is the Placement.MemberCounts of a placement that countMembers has not seen yet.
 var countsPending cluster.MemberCounts
 
-// countMembers sets MemberCounts in every placement, classifying the members by nodes. If nodes is
-// nil, only Distinct is set.
+// countMembers sets MemberCounts in every placement, by looking up the members in the given nodes
+// configuration. If that is nil, only MemberCounts.Distinct is set.
 func (l *Logs) countMembers(nodes *NodesConfiguration) {
 	counter := newMemberCounter(nodes)
 	// Few distinct counts occur, so the placements share them.
@@ -43,7 +43,8 @@ type indexedMember struct {
 	member cluster.Member
 	// isOrdinary is set if the member adds to no count but Distinct.
 	isOrdinary bool
-	// lastNodeset is the number of the last nodeset that had the member. It reveals duplicates.
+	// lastNodeset is the value of memberCounter.nodesets when the member was last counted. It keeps a
+	// node that a nodeset lists twice from being counted twice.
 	lastNodeset int
 }
 

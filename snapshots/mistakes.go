@@ -8,12 +8,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Mistakes lists what the author of the files has to correct, as a compiler would: one gap for each
-// mistake, sorted by file and position. It reads the files again to locate the mistakes.
+// Mistakes lists the errors in the input files, for output in the style of a compiler. It returns
+// one gap for each mistake, sorted by file and position. It reads the files again to find the line
+// and column of each mistake.
 //
-// Mistakes differs from the unreadable entries of s.Gaps in three ways. Equal mistakes do not share
-// a gap. The unknown values and duplicate keys of nodes_config and bifrost_config are included, with
-// the flaw documents.Ambiguous. Errors that probably follow from an earlier one are left out.
+// The result differs from the unreadable entries of s.Gaps in three ways. Each repetition of a
+// mistake gets its own gap. The unknown values and duplicate keys of nodes_config and
+// bifrost_config are included, with the flaw documents.Ambiguous. Errors that probably follow from
+// an earlier error are left out.
 func (s *Snapshot) Mistakes() []documents.Gap {
 	mistakes := append(s.ambiguousValues(), s.defectGaps...)
 	documents.LocateGaps(mistakes)
@@ -39,11 +41,13 @@ func (s *Snapshot) Mistakes() []documents.Gap {
 	return mistakes
 }
 
-// MaxMistakes limits each of the four lists from which Mistakes is built: the defects of the two
-// documents, the undecodable segments and the ambiguous values. LocateGaps can locate all of them.
+// MaxMistakes limits each of the four lists from which Mistakes is built: the defects of
+// nodes_config, those of bifrost_config, the undecodable segments and the ambiguous values.
+// Together they stay within the number of gaps that documents.LocateGaps processes.
 const MaxMistakes = documents.MaxGaps / 4
 
-// addMistakes records a copy of template for each of the defects, for Mistakes.
+// addMistakes records up to MaxMistakes of the given defects for Mistakes to return. Each becomes a
+// copy of template with the position and the reason of the defect.
 func (s *Snapshot) addMistakes(template documents.Gap, defects []defect) {
 	for _, found := range defects[:min(len(defects), MaxMistakes)] {
 		template.Pos, template.Reason, template.Family = new(found.pos), found.place+found.reason, found.reason
@@ -52,7 +56,8 @@ func (s *Snapshot) addMistakes(template documents.Gap, defects []defect) {
 }
 
 // ambiguousValues returns a gap for each duplicate key and each unknown value in nodes_config and
-// bifrost_config. An unknown value is no mistake if the capture shows a newer Restate release.
+// bifrost_config, up to MaxMistakes. It omits the unknown values if the cluster runs a newer
+// Restate release than restate-lint knows.
 func (s *Snapshot) ambiguousValues() (gaps []documents.Gap) {
 	anomalies := slices.Clone(s.Anomalies)
 	for log := range s.Logs.All() {

@@ -81,9 +81,10 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	n.setNodes(distinct)
 }
 
-// compareDuplicateNodes returns a positive number if a is to be kept instead of b, which has the
-// same id. The higher generation wins, then a node over a tombstone. Restate prints entries in random
-// order, so the other fields break ties before the position does.
+// compareDuplicateNodes decides which of two entries with the same id to keep, and returns a
+// positive number for a. It prefers the higher generation, and then a registered node to a
+// tombstone. Restate prints entries in random order, so ties are broken by the other fields first,
+// and only then by the position in the file.
 func compareDuplicateNodes(a, b *Node) int {
 	rank := func(node *Node) int {
 		switch {
@@ -107,8 +108,8 @@ func compareDuplicateNodes(a, b *Node) int {
 	)
 }
 
-// decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. It returns nil if the entry
-// does not show its id. An entry of another shape yields a node that is marked Unreadable, because
+// decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. It returns nil if the id
+// cannot be read. An entry of another shape yields a node that is marked Unreadable, because
 // references to its id would otherwise look like references to an unknown node.
 func decodeNode(entry text.Value) *Node {
 	key, config, ok := entry.Pair()
@@ -116,7 +117,7 @@ func decodeNode(entry text.Value) *Node {
 		return nil
 	}
 	id, ok := key.WithName("node id").UintUpTo(math.MaxUint32)
-	if !ok { // the generation repeats the id
+	if !ok { // fall back to the id in current_generation
 		if id, ok = text.ExactUint(config.Get("Node.current_generation.0"), math.MaxUint32); !ok {
 			return nil
 		}
@@ -139,7 +140,8 @@ func decodeNode(entry text.Value) *Node {
 }
 
 // decode fills a registered node from its entry in the nodes configuration or from its row in the
-// table nodes. Restate always writes "address" too, but without it, only its rules are undecided.
+// SQL table "nodes". It tolerates a missing "address", although Restate always writes one, because
+// only the rules about addresses need it.
 func (node *Node) decode(fields *text.Object) {
 	fields.NameSuffix = " of " + node.ID.String()
 	name := fields.Get("name", "name")
@@ -161,7 +163,7 @@ func (node *Node) decode(fields *text.Object) {
 	node.Roles, node.hasNoRoles = roles, areRolesRead && len(roles) == 0 && coversAllRoles(listed)
 	node.decodeStates(fields)
 	node.markUnread(FieldRoles, !areRolesRead || node.mayHaveRenamedRole())
-	if !areRolesRead && !fields.Get("log_server_config", "").Exists() { // only other roles may omit it
+	if !areRolesRead && !fields.Get("log_server_config", "").Exists() { // a log server must have it
 		node.StorageState, node.Unread = "", node.Unread|FieldStorageState
 	}
 	location := fields.NotNull("location", "location", false, &node.LocationPos)
@@ -186,7 +188,7 @@ func isLocation(v gjson.Result) bool {
 }
 
 // decodeRoles decodes a node's roles: an array in a document, or one boolean column per role in a
-// table. It returns nil and false unless the array has only strings.
+// table row. For a document, it returns nil and false unless v is an array of strings.
 func decodeRoles(v text.Value) (list []cluster.Role, ok bool) {
 	if v.InRow() {
 		columns := v.Object()
@@ -209,16 +211,21 @@ func decodeRoles(v text.Value) (list []cluster.Role, ok bool) {
 	return list, true
 }
 
-// coversAllRoles reports whether v, the roles of a node, is an array or has a column for each role.
+// coversAllRoles reports whether v, the roles of a node, states for every role whether the node has
+// it. The array in a document always does, but a table row needs a column for each role.
 func coversAllRoles(v text.Value) bool {
 	return !v.InRow() || lists.All(cluster.Roles, func(role cluster.Role) bool {
 		return v.Object().Get(string(role), "").IsBool()
 	})
 }
 
-// decodeStates decodes the states of the node, whose roles must be set. Each state is nested in its
-// own configuration object. One that old releases lack is required only beside a key that is at
-// least as new.
+// decodeStates decodes the storage, worker and metadata server states of the node. node.Roles must
+// be set already.
+//
+// Each state is nested in a configuration object, which is required only if the node has the
+// corresponding role. Old releases omit some of these objects, so such an object is required only
+// if another key proves that the entry is new enough. For example, worker_config (Restate 1.4) is
+// required if binary_version (Restate 1.6) is present.
 func (node *Node) decodeStates(fields *text.Object) {
 	hasWorkerConfig := fields.Get("worker_config", "").Exists() // since Restate 1.4
 	hasRelease := fields.Get("binary_version", "").Exists()     // since Restate 1.6
@@ -241,14 +248,14 @@ func (node *Node) decodeStates(fields *text.Object) {
 	node.markUnread(FieldMetadataServerState, !ok)
 }
 
-// decodeState decodes the field key of config, the configuration object of one role, and stores its
-// position in *pos. It returns fallback if config is omitted, and "" and false if the state is
-// missing or malformed.
+// decodeState decodes the state under the given key in config, the configuration object of one
+// role, and stores its position in *pos. It returns fallback if config is omitted. It returns ""
+// and false if the state is missing or malformed.
 func decodeState[State ~string](
 	config text.Value, key string, pos *text.Position, known []State, fallback State,
 ) (state State, ok bool) {
 	fields := config.Object()
-	fields.NameSuffix = "" // the name of config has it
+	fields.NameSuffix = "" // config.Name() already includes the suffix
 	v := fields.NotNull(key, config.Name(), true, pos)
 	state = text.Enum(v, known, fallback)
 	if config.IsOmitted() || v.InRow() || v.Type == gjson.String {
@@ -257,9 +264,10 @@ func decodeState[State ~string](
 	return "", false
 }
 
-// requireLocations makes a missing location a defect if another document asks for copies in several
-// zones or regions, and then keeps the nodes without a readable one out of quorums.
-// Restate 1.2 added locations and that replication together.
+// requireLocations handles nodes whose location is missing or malformed in a cluster that
+// replicates across zones or regions. It records a missing location as an anomaly, and marks these
+// nodes so that no quorum is computed with them. An old release cannot explain the omission,
+// because Restate 1.2 added locations and this kind of replication together.
 func (s *Snapshot) requireLocations() {
 	nodes := s.Nodes
 	if nodes == nil || len(nodes.withoutLocation) == 0 || !s.replicatesByLocation() {
@@ -277,7 +285,8 @@ func (s *Snapshot) requireLocations() {
 	}
 }
 
-// replicatesByLocation reports whether the replication of partitions or logs names zones or regions.
+// replicatesByLocation reports whether the replication property of the partitions, of a segment or
+// of the default log provider specifies a number of zones or regions.
 func (s *Snapshot) replicatesByLocation() bool {
 	byLocation := func(r cluster.Replication) bool { return r.Zone > 0 || r.Region > 0 }
 	for log := range s.Logs.All() {

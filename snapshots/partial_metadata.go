@@ -5,12 +5,13 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// PartialMetadata is what restatectl's human-readable tables prove about the nodes and the
-// nodesets. That is less than the documents do: the tables omit tombstones and most segments.
+// PartialMetadata holds what is known about the nodes and the nodesets from restatectl's
+// human-readable tables, which a user may paste in place of an export. The tables prove less than
+// the documents do, because they omit tombstones and most segments.
 type PartialMetadata struct {
 	// Loglets lists the loglets whose whole nodeset is known, sorted by id.
 	Loglets []*Loglet
-	// Presence returns what the tables prove about a node id.
+	// Presence returns whether a node id is registered, as far as the tables prove it.
 	Presence func(cluster.NodeID) Presence
 	// HasAllNodes is set if the tables list every registered node.
 	HasAllNodes bool
@@ -18,8 +19,9 @@ type PartialMetadata struct {
 	LacksNodesets bool
 }
 
-// PastedLoglets returns the loglets to check against Presence. They come from the log metadata if
-// that was captured, and otherwise from the pasted output. The result is nil if s.Partial is nil.
+// PastedLoglets returns the loglets whose nodesets can be checked with s.Presence when pasted
+// tables replace a missing document. The loglets come from the log metadata if that was captured,
+// and otherwise from the pasted tables. The result is nil if s.Partial is nil.
 func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 	if s.Partial == nil {
 		return nil
@@ -47,8 +49,9 @@ func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 	return loglets
 }
 
-// Presence returns the relation of the node id to the nodes configuration. It uses the pasted
-// output only if the captured nodes configuration does not decide the question.
+// Presence returns whether the node with the given id is registered, disabled, removed or unknown,
+// or Unverified if the capture cannot tell. It consults pasted tables only if the captured nodes
+// configuration does not decide the question.
 func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 	switch class := s.Nodes.Class(id); {
 	case s.Nodes.Member(id).State.HoldsNoData():
@@ -69,7 +72,8 @@ func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 	return Unverified
 }
 
-// A Loglet is a replicated loglet with its nodeset, taken out of the chain of its log.
+// A Loglet describes one replicated loglet and its nodeset. Unlike a Segment, it is not part of a
+// Log, so it can also come from a pasted table.
 type Loglet struct {
 	ID cluster.LogletID
 	// Sealed is set if the loglet's segment is known to be sealed.
@@ -82,7 +86,7 @@ type Loglet struct {
 	Pos text.Position
 }
 
-// A Presence is the relation of a node id to the nodes configuration, as far as it is known.
+// A Presence says whether a node id is registered in the nodes configuration, as far as is known.
 type Presence string
 
 // The presences. The values are the labels that reports print.
@@ -93,7 +97,8 @@ const (
 	// Disabled means that the node is registered, but Restate ignores it in nodesets as if it were
 	// removed.
 	Disabled Presence = "disabled"
-	// Unknown means that there is not even a tombstone. Only the document nodes_config proves that.
+	// Unknown means that the nodes configuration has no entry for the id, not even a tombstone. Only
+	// the document nodes_config can prove that.
 	Unknown Presence = "unknown"
 	// RemovedOrUnknown means that the node is not registered, and the evidence does not show why.
 	RemovedOrUnknown Presence = "removed or unknown"

@@ -50,11 +50,13 @@ func (p *Partitions) All() iter.Seq[*Partition] {
 	return slices.Values(cmp.Or(p, emptyPartitions).partitions)
 }
 
-// OfLog returns the first partition that reads log id, or nil. The receiver may be nil.
+// OfLog returns the first partition that reads the log with the given id, or nil. The receiver may
+// be nil.
 func (p *Partitions) OfLog(id cluster.LogID) *Partition { return cmp.Or(p, emptyPartitions).byLog[id] }
 
-// IDOfLog returns the id of the partition that reads log id. If the table has none, it assumes the
-// default of equal ids. The receiver may be nil.
+// IDOfLog returns the id of the partition that reads the given log. If the table lists no such
+// partition, it assumes Restate's default, in which a partition has the same id as its log. The
+// receiver may be nil.
 func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
 	if partition := p.OfLog(id); partition != nil {
 		return partition.ID
@@ -62,7 +64,8 @@ func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
 	return cluster.PartitionID(id)
 }
 
-// Get returns partition id, or nil if the table does not list it. The receiver may be nil.
+// Get returns the partition with the given id, or nil if the table does not list it. The receiver
+// may be nil.
 func (p *Partitions) Get(id cluster.PartitionID) *Partition {
 	return sorted.Find(cmp.Or(p, emptyPartitions).partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
 }

@@ -23,9 +23,9 @@ var listElementNames = map[string]string{
 // while they are read, because their JSON can be too large to hold in memory.
 type PendingDocument struct {
 	documents.RawDocument
-	// WrongShape is set if the document is from a file, and too little of it has the shape of an
-	// export, as in JSON that was written by guessing. The reader must then record this gap instead
-	// of adding the document.
+	// WrongShape is not nil if the document comes from a file that differs too much from an export to
+	// be decoded, such as JSON whose author guessed the format. The caller must then record this gap
+	// instead of passing the document to Builder.Add.
 	WrongShape *documents.Gap
 
 	logs  *Logs
@@ -46,8 +46,8 @@ func ReadDocument(scanner *text.Scanner, source *text.Source, storeKey string) *
 	return d
 }
 
-// ResemblesExport reports whether d has a valid version or a valid entry. If d has a WrongShape,
-// that tells an edited export from the JSON of another program.
+// ResemblesExport reports whether d has a valid version or a valid entry. For a document with a
+// WrongShape, this distinguishes an edited export from the JSON of another program.
 func (d *PendingDocument) ResemblesExport() bool { return d.Version > 0 || d.shape.hasValidEntry }
 
 // decodeVersion decodes the version of a metadata document. It returns 0 for an invalid one.
@@ -72,8 +72,9 @@ func (d *PendingDocument) readList(scanner *text.Scanner, name string) (done boo
 	return true, d.ReadList(scanner, name, listElementNames[name])
 }
 
-// detectKind infers the kind of the document from its fields, of which a truncated document has only
-// the first. It returns "" if the object is not a Restate document.
+// detectKind infers the kind of the document from its fields. It also recognizes a truncated
+// document, of which only the first fields were read. It returns "" if the object is not a Restate
+// document.
 func (d *PendingDocument) detectKind() documents.Kind {
 	has := d.SeenFields
 	// The files of the snapshot repository have a cluster name and a version too.

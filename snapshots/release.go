@@ -7,12 +7,13 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Release returns the release of the cluster: the oldest that a registered node records. If no node
-// records one, as before Restate 1.6, it is the range of releases that fit the capture.
+// Release returns the Restate release of the cluster, which is the oldest release that the nodes
+// configuration records for a registered node. If it records none, as before Restate 1.6, the
+// result is the range of releases that are consistent with the capture.
 func (s *Snapshot) Release() cluster.ReleaseRange { return s.release }
 
-// ReleaseOf returns the release that node records, or else the range of releases that fit the
-// capture.
+// ReleaseOf returns the Restate release of the given node. If the node's entry does not record it,
+// the result is the range of releases that are consistent with the capture.
 func (s *Snapshot) ReleaseOf(node *Node) cluster.ReleaseRange {
 	if node.Release.IsZero() {
 		return s.unrecordedRelease
@@ -20,9 +21,9 @@ func (s *Snapshot) ReleaseOf(node *Node) cluster.ReleaseRange {
 	return cluster.Exactly(node.Release)
 }
 
-// NewerRelease returns the newest release that a node runs if that is newer than
-// cluster.NewestKnownRelease, and otherwise the zero Release. If no node records its release, it
-// judges Origin.NewestRelease.
+// NewerRelease detects a cluster that is newer than restate-lint knows. It returns the newest
+// release that a node runs if that is newer than cluster.NewestKnownRelease, and otherwise the zero
+// Release. If no node records its release, Origin.NewestRelease is used instead.
 func (s *Snapshot) NewerRelease() cluster.Release {
 	if !s.newestRelease.IsNewerThanKnown() {
 		return cluster.Release{}
@@ -41,9 +42,9 @@ func (s *Snapshot) findNewestRelease() cluster.Release {
 	return slices.MaxFunc(recording, func(a, b *Node) int { return a.Release.Compare(b.Release) }).Release
 }
 
-// decideRelease sets the results of Release and ReleaseOf. marked lists the releases that last used
-// the captured data directories. The oldest of them that fits the nodes configuration applies to
-// the nodes that record no release.
+// decideRelease computes the results of Release and ReleaseOf. The parameter marked lists the
+// releases that last used the captured data directories. Nodes that record no release are assumed
+// to run the oldest of these releases that is consistent with the nodes configuration.
 func (s *Snapshot) decideRelease(marked []cluster.Release) {
 	s.unrecordedRelease = s.inferUnrecordedRelease()
 	for _, release := range slices.SortedFunc(slices.Values(marked), cluster.Release.Compare) {
@@ -60,9 +61,10 @@ func (s *Snapshot) decideRelease(marked []cluster.Release) {
 	}
 }
 
-// inferUnrecordedRelease returns the releases that a node may run if it records none. It relies on
-// values that only a server sets. The presence of a field proves nothing, because a newer
-// restatectl adds the fields that it knows, with their defaults.
+// inferUnrecordedRelease returns the range of releases that a node may run if its entry records no
+// release. It infers the range from values that only a server sets, such as the cluster
+// fingerprint. The mere presence of a field proves nothing, because a newer restatectl adds the
+// fields that it knows, with their defaults.
 func (s *Snapshot) inferUnrecordedRelease() cluster.ReleaseRange {
 	var all cluster.ReleaseRange
 	if !s.hasExactNodes() {
@@ -87,9 +89,10 @@ func (s *Snapshot) inferUnrecordedRelease() cluster.ReleaseRange {
 	return all.Without(cluster.CreatesFingerprint)
 }
 
-// hasExactNodes reports whether a value that s.Nodes lacks is also absent from the stored document.
-// A table may omit columns, and an invalid value is read as an absent one. A document without the
-// field for the fingerprint was abridged, or is older than Restate 1.3.
+// hasExactNodes reports whether s.Nodes mirrors the stored document so exactly that conclusions can
+// be drawn from absent values. That is not so for a query result, which may omit columns, or for a
+// document that is incomplete or has invalid values, which are read as absent. Nor is it so for a
+// document without the field cluster_fingerprint, which was shortened or is older than Restate 1.3.
 func (s *Snapshot) hasExactNodes() bool {
 	if s.Nodes == nil || s.Nodes.Len() == 0 || !s.Nodes.hasFingerprintField {
 		return false

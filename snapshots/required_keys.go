@@ -11,10 +11,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// This file has the outline by which a file is recognized as an export. The decoders of
-// nodes_config and bifrost_config check the keys within that outline.
+// This file checks the outline of a document: the required keys and the nesting by which a file is
+// recognized as an export. The decoders of nodes_config and bifrost_config check the remaining
+// keys.
 
-// fieldsMismatch returns the first mismatch outside the entries of d, or nil.
+// fieldsMismatch checks the top-level fields of d, and returns the first one that is missing or has
+// the wrong shape, or nil. It does not check the entries of the lists of nodes, logs or partitions.
 func (d *PendingDocument) fieldsMismatch() *mismatch {
 	field := func(name string) gjson.Result { return d.Fields.Optional(name, name, nil).Result }
 	requireList := func(name string) *mismatch { // arrays are not among the fields
@@ -42,7 +44,8 @@ func (d *PendingDocument) fieldsMismatch() *mismatch {
 	return nil
 }
 
-// requireFields is requireKeys for the document. It returns nil if d was not read to its end.
+// requireFields returns a mismatch if d lacks any of the given top-level keys, and otherwise nil.
+// It also returns nil if d was not read to its end.
 func (d *PendingDocument) requireFields(keys ...string) *mismatch {
 	if d.ReadErr != nil {
 		return nil
@@ -50,8 +53,9 @@ func (d *PendingDocument) requireFields(keys ...string) *mismatch {
 	return missingKeys(int(d.Offset), lists.Filter(keys, func(key string) bool { return !d.SeenFields[key] })...)
 }
 
-// requireVariant is requireKeys for an object whose only key names its variant. A single other key
-// is no mismatch, because a later release may add variants.
+// requireVariant returns a mismatch if v, an object whose only key selects a variant, as in
+// {"Node": …}, lacks the given key. An object with exactly one other key is accepted, because a
+// later release may add variants.
 func requireVariant(v gjson.Result, key string) *mismatch {
 	if found := requireKeys(v, key); found != nil && v.Get("@keys.#").Int() != 1 {
 		return found

@@ -12,14 +12,15 @@ import (
 )
 
 // An UnknownValue is a state, a status or a kind that restate-lint does not know, or that the input
-// omits where it matters. It may mean anything, so it never counts as the good value.
+// omits where it matters. It may mean anything, so the analysis never assumes that it is harmless.
 type UnknownValue struct {
-	// Kind is that of the document or the table with the value.
+	// Kind is the kind of the document or SQL table that contains the value.
 	Kind documents.Kind
 	// Reason is a clause, such as `the storage state of N3 is "paused", which is not understood`.
 	Reason string
-	// IsUnparsed is set for a value from a newer release that does not parse. The model has a zero
-	// value in its place, so the document supports no diagnosis.
+	// IsUnparsed is set if the value could not be parsed, and the cluster runs a newer release than
+	// restate-lint knows. The decoded document then contains a zero value in its place, so no
+	// diagnosis may be based on that document.
 	IsUnparsed bool
 }
 
@@ -33,14 +34,17 @@ func (s *Snapshot) UnknownValueIn(kind documents.Kind) *UnknownValue {
 	return nil
 }
 
-// HasUnparsedValue reports whether the document has an UnknownValue with IsUnparsed.
+// HasUnparsedValue reports whether the document of the given kind contains a value from a newer
+// Restate release that could not be parsed. See UnknownValue.IsUnparsed.
 func (s *Snapshot) HasUnparsedValue(kind documents.Kind) bool {
 	value := s.UnknownValueIn(kind)
 	return value != nil && value.IsUnparsed
 }
 
-// RecordIfUnknown adds word to s.UnknownValues unless it is empty or among known. It is for the
-// readers of a capture. field, such as "storage state", says what word tells about node.
+// RecordIfUnknown adds an entry to s.UnknownValues if word is neither empty nor one of the known
+// values. Readers of a capture call it for each state or status of a node. field and node describe
+// the value in the message, as in "storage state of N3". Only the first unknown value for each kind
+// of document is kept.
 func RecordIfUnknown[Word ~string](
 	s *Snapshot, kind documents.Kind, field string, node cluster.NodeID, word Word, known []Word,
 ) {
@@ -130,7 +134,8 @@ func (node *Node) mayHaveRenamedRole() bool {
 	return !lists.All(node.Roles, cluster.Role.Known) && !lists.All(cluster.Roles, isListed)
 }
 
-// findMemberWithoutState records a nodeset member for which the table nodes has no storage state.
+// findMemberWithoutState records an UnknownValue if s.Nodes was built from the SQL table "nodes",
+// and that table contains no storage state for some nodeset member.
 func (s *Snapshot) findMemberWithoutState() {
 	lacksState := func(node *Node) bool { return node != nil && node.lacksStorageState }
 	if len(s.Nodes.Registered(lacksState)) == 0 {

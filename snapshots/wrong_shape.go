@@ -13,14 +13,15 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A mismatch is a place at which a file has a shape that Restate never writes, as JSON does that
-// was written or abridged by hand.
+// A mismatch is a place where the JSON of a file has a structure that Restate never writes. It is
+// typical of files that were written or shortened by hand.
 type mismatch struct {
 	offset  int // in bytes, from the start of the source
 	problem string
 }
 
-// missingKeys returns the mismatch for the object at offset, which lacks keys, or nil without any.
+// missingKeys returns a mismatch that reports the given keys as missing from the JSON object at
+// offset. It returns nil if no keys are given.
 func missingKeys(offset int, keys ...string) *mismatch {
 	if len(keys) == 0 {
 		return nil
@@ -29,7 +30,8 @@ func missingKeys(offset int, keys ...string) *mismatch {
 	return &mismatch{offset: offset, problem: problem}
 }
 
-// requireKeys returns a mismatch if v is an object that lacks any of keys, and otherwise nil.
+// requireKeys returns a mismatch if v is an object that lacks any of the given keys, and otherwise
+// nil.
 func requireKeys(v gjson.Result, keys ...string) *mismatch {
 	if !v.IsObject() {
 		return nil
@@ -37,19 +39,20 @@ func requireKeys(v gjson.Result, keys ...string) *mismatch {
 	return missingKeys(v.Index, lists.Filter(keys, func(key string) bool { return !v.Get(key).Exists() })...)
 }
 
-// wrongType returns the mismatch for the value at offset, which should look like want.
+// wrongType returns a mismatch for a value of the wrong type at offset. want describes the expected
+// form.
 func wrongType(offset int, want string) *mismatch {
 	return &mismatch{offset: offset, problem: "expected " + want}
 }
 
-// A shapeCheck records whether the entries of one document, which are its nodes, segments or
-// partitions, have the outline of an export.
+// A shapeCheck records whether the entries of one document (its nodes, segments or partitions) are
+// structured as in an export. It keeps the first mismatch, and whether any entry was valid.
 type shapeCheck struct {
 	first         *mismatch
 	hasValidEntry bool
 }
 
-// record notes the mismatch of an entry, or nil for an entry that has none.
+// record adds the result of checking one entry. found is nil if the entry is valid.
 func (c *shapeCheck) record(found *mismatch) {
 	c.first = cmp.Or(c.first, found)
 	c.hasValidEntry = c.hasValidEntry || found == nil
@@ -66,8 +69,9 @@ func (d *PendingDocument) checkShape() {
 	}
 }
 
-// checkOutline is checkShape for nodes_config and bifrost_config. One entry with the right outline
-// suffices: the decoders keep whatever they can read, and report the rest as defects.
+// checkOutline sets d.WrongShape if d, a nodes_config or bifrost_config, is not structured like an
+// export. One well-formed entry suffices for d to be accepted, because the decoders keep whatever
+// they can read, and report the rest as defects.
 func (d *PendingDocument) checkOutline() {
 	hasTombstone := false
 	for _, entry := range d.Lists["nodes"] {
@@ -81,11 +85,11 @@ func (d *PendingDocument) checkOutline() {
 	hasOnlyTombstones := hasTombstone && d.shape.first == nil
 	switch fields := d.fieldsMismatch(); {
 	case d.shape.hasValidEntry, hasOnlyTombstones:
-	case d.ReadErr != nil && d.Version == 0: // it ends before it shows what it is
+	case d.ReadErr != nil && d.Version == 0: // too little was read to confirm the kind
 		d.WrongShape = new(documents.GapForError(d.Source, d.ReadErr))
 		d.WrongShape.Key, d.WrongShape.Kind = d.Key(), d.Kind
 	case d.ReadErr != nil:
-	case fields != nil && d.shape.first != nil: // naming the first mismatch would not help
+	case fields != nil && d.shape.first != nil: // too different for one mismatch to explain
 		d.WrongShape = &documents.Gap{
 			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: documents.OtherFormatReason(d.HasNodesAndLogs()),
 			HasHint: true, IsMalformed: true,
@@ -95,8 +99,10 @@ func (d *PendingDocument) checkOutline() {
 	}
 }
 
-// checkPartitionKeys is checkShape for the other documents. It replaces the entries of a partition
-// table that lack keys with one gap, because their zero values would look like broken key ranges.
+// checkPartitionKeys sets d.WrongShape if d lacks required keys. It handles the documents other
+// than nodes_config and bifrost_config. If only some entries of a partition table lack keys, it
+// drops these entries and records one gap, because their zero values would look like broken key
+// ranges.
 func (d *PendingDocument) checkPartitionKeys() {
 	if d.Kind == documents.PartitionTable {
 		d.Lists["partitions"] = slices.DeleteFunc(d.Lists["partitions"], func(entry text.Value) bool {
@@ -118,7 +124,7 @@ func (d *PendingDocument) checkPartitionKeys() {
 	}
 }
 
-// gapFor returns the gap that describes found, with a hint.
+// gapFor returns the gap that reports the given mismatch, with a hint on how to correct the file.
 func (d *PendingDocument) gapFor(found *mismatch) documents.Gap {
 	hint := "Export the document again with `restatectl metadata get`"
 	if d.Kind.HasNodesOrNodesets() {
