@@ -10,8 +10,9 @@ import (
 
 // A Name is the parsed name of a capture that contains a date.
 type Name struct {
-	// Series is the name apart from the date and the extensions of archives. It is the same for all
-	// captures of one recurring job, even if the older ones have been packed.
+	// Series identifies the recurring job that took the capture. It is the name with each date
+	// replaced by a placeholder, and without archive extensions such as ".tar.gz". It is therefore the
+	// same for all captures of the job, even if the older ones have been archived.
 	Series string
 	Time   time.Time
 	// Precision is the smallest unit that the name states: a day, an hour, a minute or a second.
@@ -109,7 +110,8 @@ func HasDate(name string) bool { return datePattern.MatchString(name) }
 // packedPattern matches the extensions of an archive or a compressed file in a path.
 var packedPattern = regexp.MustCompile(`(?i)(?:\.(?:tar|zip|tgz|tzst|gz|gzip|zst|zstd))+(/|$)`)
 
-// seriesOf returns Name.Series for name. Each element of dates begins with the bounds of a date.
+// seriesOf returns Name.Series for the given name. dates holds the matches of datePattern in it, as
+// returned by FindAllStringSubmatchIndex.
 func seriesOf(name string, dates [][]int) string {
 	for _, date := range slices.Backward(dates) {
 		name = name[:date[0]] + "\x00" + name[date[1]:] // no file name has this character

@@ -6,9 +6,9 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// SortSeries puts the captures of each series into the order of time, which differs from that of
-// their names if these have several zones or layouts. A series keeps the positions that it has in
-// captures, and so does each capture without a date.
+// SortSeries sorts the captures of each series by the time in their names. That order differs from
+// the alphabetical one if the names use several time zones or date formats. Captures change places
+// only with others of the same series, and captures without a date do not move.
 func SortSeries[T any](captures []T, nameOf func(T) string) {
 	type entry struct {
 		Name
