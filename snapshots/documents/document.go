@@ -27,8 +27,8 @@ type Document struct {
 	// Complete is false if part of the document could not be read. An entry that it lacks may then
 	// exist nevertheless.
 	Complete bool
-	// IsStoreValue is set if the document was read from a copy of a metadata store, so that it
-	// cannot have been abridged or written by hand.
+	// IsStoreValue is set if the document was read from a copy of a metadata store. Unlike an exported
+	// file, such a document cannot have been shortened or written by hand.
 	IsStoreValue bool
 	// Size is the length of the document in bytes, and CompactSize the same without white space.
 	// Both are 0 unless the document is a JSON object that was read to its end.

@@ -18,8 +18,9 @@ func IsDocumentFileName(name string) bool {
 	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
 }
 
-// IsInputFileName reports whether the name of a file makes it an input of the capture in its
-// directory, whatever its content.
+// IsInputFileName reports whether a file with this name always belongs to the capture in its
+// directory, whatever its content. That is true of names such as nodes_config.json, sql-nodes.json
+// and capture.json.
 func IsInputFileName(name string) bool {
 	return IsDocumentFileName(name) || TableForFile(name) != "" || path.Base(name) == CaptureRecordFile
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// sourceExtensions are those of programs and of what their compilers write. They omit ".sql", under
-// which the result of a query may be saved.
+// sourceExtensions lists the file extensions of source code and of compiler output. It omits
+// ".sql", because the result of a query may be saved with that extension.
 var sourceExtensions = strings.Fields(`
 	.js .cjs .mjs .jsx .ts .cts .mts .tsx .map .vue .svelte .css .scss .wasm
 	.java .kt .kts .scala .groovy .gradle .class .py .pyi .pyc .rb .php .cs .swift

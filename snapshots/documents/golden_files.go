@@ -8,12 +8,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// ReasonGoldenFile is the reason why a golden file cannot be used as input.
+// ReasonGoldenFile is the message for a golden file that was passed in place of a capture.
 const ReasonGoldenFile = "a golden file, not a capture. " +
 	"Pass only the capture: `golden check` compares the capture NAME with NAME.golden.json in --dir"
 
-// IsGoldenFile reports whether head, the first SniffSize bytes of a file, begins a golden file of
-// restate-lint. Versions 3 and 4 of that format had the outline of a report.
+// IsGoldenFile reports whether a file is a golden file of restate-lint, given its first SniffSize
+// bytes. It also recognizes versions 3 and 4 of the format, which were structured like a report.
 func IsGoldenFile(head []byte) bool {
 	head = bytes.TrimSpace(bytes.TrimPrefix(head, []byte(text.ByteOrderMark)))
 	has := func(path string) bool { return gjson.GetBytes(head, path).Exists() }

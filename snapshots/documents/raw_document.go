@@ -40,8 +40,8 @@ type RawDocument struct {
 	Gaps []Gap
 }
 
-// HasNodesAndLogs reports whether d, a single JSON object, has fields for both the nodes
-// configuration and the log metadata, as no export does.
+// HasNodesAndLogs reports whether d has top-level fields for both the nodes configuration and the
+// log metadata. A real export never combines the two in one JSON object.
 func (d *RawDocument) HasNodesAndLogs() bool {
 	return d.HasAnyField("nodes", string(NodesConfig)) && d.HasAnyField("logs", string(BifrostConfig))
 }
@@ -50,8 +50,9 @@ func (d *RawDocument) HasNodesAndLogs() bool {
 // returns done == false, it must not have consumed anything.
 type ListReader func(scanner *text.Scanner, name string) (done bool, err error)
 
-// Read resets d and fills it from the scanner's next object, offering each array field to readList.
-// storeKey becomes d.StoreKey. Errors are recorded in ReadErr and Gaps.
+// Read resets d and fills it from the scanner's next object. It calls readList for each array
+// field, so that the caller can read large arrays element by element. storeKey becomes d.StoreKey.
+// Errors are recorded in ReadErr and Gaps.
 func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, storeKey string, readList ListReader) {
 	*d = RawDocument{
 		Document:     &Document{Source: source, Offset: scanner.Offset(), Complete: true, IsStoreValue: storeKey != ""},
@@ -117,9 +118,9 @@ func (d *RawDocument) ReadObject(
 	})
 }
 
-// ReadValue parses the next value and gives it the JSON pointer and the name label. For invalid
-// JSON it records a gap and returns ok == false. After an error, the rest of the document cannot be
-// read.
+// ReadValue parses the scanner's next value. pointer is the JSON pointer of the value, and label is
+// its name in messages. If the value is invalid JSON, ReadValue records a gap and returns ok ==
+// false, and the caller can continue. If err is not nil, the rest of the document cannot be read.
 func (d *RawDocument) ReadValue(scanner *text.Scanner, pointer, label string) (v text.Value, ok bool, err error) {
 	raw, offset, err := scanner.ReadValue()
 	if err != nil {
@@ -146,7 +147,8 @@ func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) {
 // AddGap records that part of the document is unreadable, and marks the document as incomplete.
 func (d *RawDocument) AddGap(reason string) { d.addGap(Gap{Source: d.Source.Name, Reason: reason}) }
 
-// AddGapAt is like AddGap for the part that begins at the given byte offset of the source.
+// AddGapAt records that the part of the document at the given byte offset of the source is
+// unreadable, and marks the document as incomplete.
 func (d *RawDocument) AddGapAt(offset int64, reason string) {
 	d.addGap(Gap{Source: d.Source.Name, Pos: new(d.Pos(offset, "")), Reason: reason})
 }
@@ -177,8 +179,9 @@ func (d *RawDocument) HasAnyField(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return d.SeenFields[name] })
 }
 
-// Required returns the field name, which messages will call label. The field may be missing if the
-// document is already incomplete.
+// Required returns the top-level field with the given name. label is its name in messages. Decoding
+// the result records an anomaly if the field is null, or if it is missing from a document that is
+// complete so far.
 func (d *RawDocument) Required(name, label string) text.Value {
 	return d.Fields.NotNull(name, label, d.Complete, nil)
 }

@@ -10,7 +10,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// reportKeys has the top-level keys that identify each sort of report that restate-lint writes.
+// reportKeys lists, for each format of report that restate-lint writes, the top-level keys that
+// together identify the format.
 var reportKeys = [][]string{
 	{"schema_version", "tool"},
 	{"schema_version", "captures"},
@@ -18,9 +19,10 @@ var reportKeys = [][]string{
 	{"$schema", "runs"},                   // SARIF
 }
 
-// IsOwnOutput reports whether content is a golden file, or a report in JSON, NDJSON or SARIF. These
-// share keys such as "nodes" with the documents, and may lie beside them. The start of a file
-// suffices, unless another program has reordered its keys.
+// IsOwnOutput reports whether content was written by restate-lint: a golden file, or a report in
+// JSON, NDJSON or SARIF. Such files may be stored next to a capture, and could be mistaken for
+// documents because they contain keys such as "nodes". content may be just the start of the file,
+// unless another program has reordered its keys.
 func IsOwnOutput(content []byte) bool {
 	content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte(text.ByteOrderMark)))
 	has := func(key string) bool { return gjson.GetBytes(content, key).Exists() }
