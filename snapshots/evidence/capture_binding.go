@@ -10,19 +10,20 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Binding says where a server listens for its peers, according to its settings.
+// A Binding describes the IP address at which a server listens for its peers, according to its
+// settings, and whether the server has to guess the address that it advertises to them.
 type Binding struct {
-	// IP is the address in bind-address or bind-ip. It is the zero value if neither is set, and may
-	// be omitted unless GuessesAddress is true.
+	// IP is the value of the setting bind-address or bind-ip, or the zero value if neither is set. If
+	// GuessesAddress is false, IP may be zero even though one of them is set.
 	IP netip.Addr
-	// Pos is the position of that setting.
+	// Pos is the position of the setting that IP comes from.
 	Pos text.Position
-	// GuessesAddress is true if neither advertised-address nor advertised-host is set. The server
-	// then advertises the address of its default route whatever IP is, unless IP is a loopback
-	// address (Restate 1.6.2 to 1.8.1).
+	// GuessesAddress is true if neither advertised-address nor advertised-host is set. The server then
+	// advertises the address of its default route, even if it listens on another IP, unless IP is a
+	// loopback address (Restate 1.6.2 to 1.8.1).
 	GuessesAddress bool
 
-	isShared bool // the settings come from a file that names no node
+	isShared bool // the settings come from a file without a node name
 }
 
 var (
@@ -30,7 +31,8 @@ var (
 	advertisedSettings = []string{"advertised-address", "advertised-host"}
 )
 
-// parseBindIP returns the IP address in a value of one of bindSettings, or the zero value.
+// parseBindIP returns the IP address in a value of bind-address or bind-ip, which may include a
+// port. It returns the zero value if the value is not an IP address.
 func parseBindIP(value string) netip.Addr {
 	if withPort, err := netip.ParseAddrPort(value); err == nil {
 		return withPort.Addr()
@@ -39,8 +41,8 @@ func parseBindIP(value string) netip.Addr {
 	return ip
 }
 
-// BindingOf returns the binding of node, from the settings that it reports or else from its
-// configuration. isKnown is false if the capture shows neither.
+// BindingOf returns the Binding of the given node. It uses the settings that the running node
+// reported, or else its captured configuration. isKnown is false if neither determines the binding.
 func (c *Capture) BindingOf(node *snapshots.Node) (binding Binding, isKnown bool) {
 	reported := func(names ...string) *Setting {
 		for _, name := range names {
@@ -57,7 +59,7 @@ func (c *Capture) BindingOf(node *snapshots.Node) (binding Binding, isKnown bool
 		binding.IP, binding.Pos = parseBindIP(setting.Value), setting.Pos()
 		return binding, true
 	}
-	if reported("cluster-name") != nil { // the node responded, and has the default
+	if reported("cluster-name") != nil { // the node responded, so it uses the default binding
 		return binding, true
 	}
 	for _, name := range []text.Untrusted{node.Name, ""} {
@@ -70,8 +72,10 @@ func (c *Capture) BindingOf(node *snapshots.Node) (binding Binding, isKnown bool
 	return Binding{}, false
 }
 
-// BindingIn returns the binding that config specifies. isKnown is false if the server may guess its
-// address, and an environment variable or a secret may hold a part of the binding.
+// BindingIn returns the Binding that a server configuration specifies. If the configuration sets an
+// advertised address or host, the result is the zero Binding. Otherwise, isKnown is false if a
+// relevant value is not a valid IP address, or may come from an environment variable or a secret
+// that was not captured.
 func (c *Capture) BindingIn(config *serverconfig.Server) (binding Binding, isKnown bool) {
 	isSet := func(name string) bool { return config.Has(name) || slices.Contains(c.EnvOverrides, name) }
 	if slices.ContainsFunc(advertisedSettings, isSet) {
@@ -93,9 +97,10 @@ func (c *Capture) BindingIn(config *serverconfig.Server) (binding Binding, isKno
 	return binding, binding.IP.IsValid()
 }
 
-// HasWrongGuess reports whether node has guessed an advertised address at which it does not listen:
-// an IPv6 address although it is bound to IPv4, or the address of another interface. An address that
-// the operator has set is never a wrong guess, because a proxy may listen there.
+// HasWrongGuess reports whether the node has guessed its advertised address, and does not listen at
+// that address. Either the address is IPv6 while the node is bound to IPv4, or it belongs to
+// another interface and a connection to the node has failed. An address that the operator has set
+// is never a wrong guess, because a proxy may listen there.
 func (c *Capture) HasWrongGuess(node *snapshots.Node) bool {
 	if c.Live == nil && len(c.Configs) == 0 {
 		return false
@@ -118,21 +123,21 @@ func (c *Capture) HasWrongGuess(node *snapshots.Node) bool {
 }
 
 // RespondedAtOwnAddress reports whether restatectl got a response at the advertised address of the
-// node id.
+// given node.
 func (c *Capture) RespondedAtOwnAddress(id cluster.NodeID) bool {
 	isResponse := func(o Observation) bool { return o.FromClient && o.State.IsRunning() }
 	return slices.Contains(c.Record.RelayingNodes(), id) ||
 		slices.ContainsFunc(c.Observations.ForTarget(id), isResponse)
 }
 
-// UsesSocket reports whether the capture was given a Unix socket, and so ran on a node. rec may be
-// nil.
+// UsesSocket reports whether restatectl was given the address of a Unix socket, which means that
+// the capture ran on a node. The receiver may be nil.
 func (rec *CaptureRecord) UsesSocket() bool {
 	return rec.hasAddress(func(address cluster.Endpoint) bool { return address.Scheme == "unix" })
 }
 
-// UsesLoopback reports whether the capture was given an address of its own machine. It then ran on
-// a node, or through a forwarded port. rec may be nil.
+// UsesLoopback reports whether restatectl was given an address that is local to the capturing
+// machine. The capture then ran on a node, or through a forwarded port. The receiver may be nil.
 func (rec *CaptureRecord) UsesLoopback() bool { return rec.hasAddress(cluster.Endpoint.IsHostLocal) }
 
 func (rec *CaptureRecord) hasAddress(match func(cluster.Endpoint) bool) bool {

@@ -22,7 +22,8 @@ type MetadataStore struct {
 	// IsAssumed is true if the only evidence for IsExternal is that no member has the
 	// metadata-server role. The members may also have lost the role by mistake, which is an outage.
 	IsAssumed bool
-	// MayBeExternal is true if IsExternal is false only because the roles of some node are unread.
+	// MayBeExternal is true if the store is assumed to be replicated only because the roles of some
+	// nodes could not be read, so that these nodes may be metadata servers.
 	MayBeExternal bool
 	// Type is the type of an external store, or "" if the capture does not show it.
 	Type ExternalStoreType
@@ -47,8 +48,9 @@ var externalStoreNames = map[ExternalStoreType]string{
 // Name returns the name of the store for use in a sentence, or "" if t is none of the constants.
 func (t ExternalStoreType) Name() string { return externalStoreNames[t] }
 
-// setMetadataStore sets c.MetadataStore, and marks the nodes that are not its members, whatever
-// their state.
+// setMetadataStore sets c.MetadataStore. It also sets UsesExternalStore and IsKnownNonMember in
+// each registered node, because the nodes configuration may list a node as a member of the metadata
+// store although it is not.
 func (c *Capture) setMetadataStore() {
 	c.MetadataStore = c.identifyMetadataStore()
 	listed := c.Observations.MetadataMembers()
@@ -90,7 +92,7 @@ func (c *Capture) identifyMetadataStore() MetadataStore {
 	case len(members) > 0 && c.storeRespondedWithout(members):
 		return external
 	case len(members) > 0 && !slices.ContainsFunc(members, hasRole) && c.IsFullyCaptured(documents.NodesConfig):
-		external.IsAssumed = c.copiedStoreType() == "" // a configuration file need not be in use
+		external.IsAssumed = c.copiedStoreType() == "" // a configuration file may be unused
 		return external
 	}
 	servers := nodes.Registered(hasRole)

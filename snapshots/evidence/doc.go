@@ -1,5 +1,6 @@
-// Package evidence reads all that a capture has besides its metadata. A Capture embeds the
-// snapshots.Snapshot, and is the input of the diagnosis. Most callers get one from load.Open.
+// Package evidence reads everything in a capture beyond the metadata, such as query results and
+// server logs. The result is a Capture, which embeds the snapshots.Snapshot, and is the input of
+// the diagnosis. Most callers get a Capture from load.Open.
 //
 // A Reader recognizes each file by its content. This package decodes what running nodes reported:
 // SQL tables, progress samples, status output and dumps, and the capture script's record of its
@@ -22,8 +23,8 @@
 //	live*      the LiveState: the SQL tables of running nodes
 //	progress*  the Progress of partitions between samples, and reads through the ingresses
 //
-// After the last file, reader_finish.go combines the files, and passes to the Snapshot what the
-// metadata checks need to know.
+// After the last input file has been read, the code in reader_finish.go combines the evidence from
+// all files, and copies into the Snapshot the facts that the metadata checks need.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package evidence

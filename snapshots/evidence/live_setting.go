@@ -103,8 +103,8 @@ func (l *LiveState) SettingsOf(key string) []*Setting {
 	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, byKey))
 }
 
-// SettingOf returns the setting key of the node id, or nil if that node did not report it. The
-// receiver may be nil.
+// SettingOf returns the setting with the given key as reported by the given node, or nil if that
+// node did not report it. The receiver may be nil.
 func (l *LiveState) SettingOf(id cluster.NodeID, key string) *Setting {
 	return lists.FindFirst(l.SettingsOf(key), func(s *Setting) bool { return s.Node == id })
 }
@@ -133,8 +133,8 @@ const (
 	SettingMetadataAddresses = "metadata-client.addresses"
 )
 
-// SettingAutoProvision lets a server that starts without data create a new cluster. It is true by
-// default.
+// SettingAutoProvision is the key of the setting that lets a server create a new cluster when it
+// starts without data. The setting is true by default.
 const SettingAutoProvision = "auto-provision"
 
 // SettingDisableScheduler is the key of the maintenance option that keeps the partitions that a

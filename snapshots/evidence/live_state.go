@@ -109,7 +109,8 @@ type ProcessorStatus struct {
 	// leader knows it, and after a restart only once it has taken another snapshot. Each is
 	// cluster.InvalidLSN if it was not reported.
 	LastAppliedLSN, DurableLSN, ArchivedLSN cluster.LSN
-	// ReportsDurableLSN tells a replica that has flushed nothing from a row without that column.
+	// ReportsDurableLSN is set if the row has the column for DurableLSN. It distinguishes a replica
+	// that has flushed nothing from a row that lacks the column.
 	ReportsDurableLSN bool
 	// SampledLSN is the highest applied LSN in the progress samples, which are newer than this row.
 	// It is cluster.InvalidLSN unless the processor was sampled as the leader.
@@ -118,8 +119,9 @@ type ProcessorStatus struct {
 	// SampledLSN was produced, or cluster.InvalidLSN. Only this archived LSN is comparable with an
 	// applied LSN: within one row, the applied LSN is up to 2 s older (Restate 1.8.1).
 	EarlierArchivedLSN cluster.LSN
-	// ArchivedAfter is the last time at which the processor reported a lower ArchivedLSN, by the clock
-	// of its node, or the zero time. A snapshot has succeeded since.
+	// ArchivedAfter is a time after which a snapshot is known to have succeeded, or the zero time. It
+	// is the last time, by the clock of the node, at which the processor still reported an archived
+	// LSN below ArchivedLSN.
 	ArchivedAfter time.Time
 	// ReportTime is when the processor reported this status, by the clock of its node.
 	ReportTime time.Time
@@ -129,7 +131,7 @@ type ProcessorStatus struct {
 	// registry that the processor has applied, or 0 if none (since Restate 1.7).
 	RuleBookVersion, SchemaVersion cluster.Version
 
-	sampledMode cluster.ProcessorMode // of the newest sample, if that is newer than this row
+	sampledMode cluster.ProcessorMode // mode in the newest sample, if newer than this row
 }
 
 // VqueuesFeature is the entry of ProcessorStatus.Features for a replica that has migrated to vqueues.
@@ -252,9 +254,10 @@ func (l *LiveState) StalledLeader(
 	return nil, 0
 }
 
-// Backlog returns the number of records that processor has yet to apply, according to the other
-// replicas and to the log servers. log is the partition's log, or nil if unknown. hasWork is false
-// if the backlog is so short that the order of the queries may explain it.
+// Backlog returns the number of records that the given processor has yet to apply, judging by the
+// other replicas of its partition and by the log servers. log is the partition's log, or nil if
+// unknown. hasWork is false if the backlog is so short that it may only reflect the delay between
+// the queries.
 func (l *LiveState) Backlog(processor *ProcessorStatus, log *snapshots.Log) (backlog cluster.LSN, hasWork bool) {
 	last := processor.LastAppliedLSN
 	for _, replica := range l.ProcessorsOf(processor.Partition) {

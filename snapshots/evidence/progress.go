@@ -17,8 +17,10 @@ type LogletOffset uint32
 // LSN converts the offset to an LSN, given the base LSN of the loglet's segment.
 func (o LogletOffset) LSN(base cluster.LSN) cluster.LSN { return base + cluster.LSN(o) - 1 }
 
-// Progress holds what a capture observed of the partitions at work: samples of the applied LSNs of
-// their replicas, and reads through the ingresses. All methods accept a nil receiver.
+// Progress holds the evidence of whether partitions are processing requests. It consists of
+// progress samples, which are repeated readings of the LSNs that the replicas have applied, and of
+// the results of reading from each partition through each ingress. The node that served the queries
+// of a sample is called its observer. All methods accept a nil receiver.
 type Progress struct {
 	// series holds the samples of each observer by their number, which increases with time. The
 	// observer is 0 if it is unknown.
@@ -33,12 +35,13 @@ type progressSample struct {
 	time    time.Time // by the observer's clock; zero if unknown
 	leaders map[cluster.PartitionID]leaderSample
 	tails   map[cluster.LogletID]LogletOffset // the highest local tail of any log server
-	// backlogs has an entry wherever a log server has accepted more records than it has stored.
+	// backlogs contains an entry for each loglet and log server that has accepted more records than it
+	// has stored on disk.
 	backlogs map[logletCopy]backlog
-	// replicas has the status of every replica. It is nil if the sample lists only leaders, as
-	// those of restate-lint 0.5 and older do.
+	// replicas holds the status of every replica. It is nil if the sample lists only leaders, as the
+	// samples of restate-lint 0.5 and older do.
 	replicas map[replicaID]replicaSample
-	// reporters is the set of the nodes in replicas.
+	// reporters is the set of the nodes that have an entry in replicas.
 	reporters map[cluster.NodeID]bool
 }
 
@@ -156,8 +159,8 @@ type Leadership struct {
 	// epoch metadata names another node than all samples. Observers that merely disagree, as they
 	// do across a network partition, show no change.
 	HasChanged bool
-	// IsChangeSampled is true if one observer saw the change: its samples have different leaders, or
-	// a leader in only some of them.
+	// IsChangeSampled is true if the samples of a single observer prove the change of leader: they
+	// contain different leaders, or only some of them contain a leader.
 	IsChangeSampled bool
 }
 
@@ -356,26 +359,28 @@ func (p *Progress) ReadsOf(id cluster.PartitionID) []IngressRead {
 	return sorted.EqualRange(p.Reads(), func(read *IngressRead) int { return cmp.Compare(read.Partition, id) })
 }
 
-// A Pace is the result of comparing a replica in the last progress sample with its leader in an
-// earlier one. The statuses within one sample differ in age, so they cannot be compared: settled
-// followers seemed up to 7,100 records behind, and one that could not take over only 606 (Restate
-// 1.7.12 and 1.8.1).
+// A Pace says whether a replica keeps up with the leader of its partition. It compares the replica
+// in the last progress sample with the leader in an earlier sample.
+//
+// A single sample is not enough, because the statuses in it differ in age. Measured within one
+// sample with Restate 1.7.12 and 1.8.1, healthy followers seemed up to 7,100 records behind, while
+// a follower that could not take over seemed only 606 behind.
 type Pace int8
 
-// The values of Pace. If observers disagree, the last one listed wins.
+// The values of Pace. If observers disagree, the value that comes last in this list applies.
 const (
 	// PaceNotSampled means that the capture did not try to take comparable samples of all replicas.
 	PaceNotSampled Pace = iota
-	// PaceSampleLost means that the capture tried, but lacks a sample, or the leader in the earlier
-	// one.
+	// PaceSampleLost means that the capture tried to take the samples, but one is missing, or the
+	// earlier sample lacks the leader.
 	PaceSampleLost
 	// PaceUnreported means that the last sample lists the running replicas, but not this one.
 	PaceUnreported
 	// PaceKeepsUp means that the replica has applied every record that its leader had applied
 	// earlier.
 	PaceKeepsUp
-	// PaceStale means that the status of the replica has stood still, while its leader went on to
-	// apply further records.
+	// PaceStale means that the replica has stopped updating its status, while its leader has applied
+	// further records.
 	PaceStale
 	// PaceLeaderless means that the leader has stepped down, and the last sample has no new one.
 	PaceLeaderless
@@ -383,9 +388,9 @@ const (
 	PaceBehind
 )
 
-// maxStatusAgeDifference is how much older than its leader's the status of a working follower can be
-// in one sample. Both are renewed about once a second. The status of a follower that was migrating
-// to vqueues was 13 s older (Restate 1.7.12).
+// maxStatusAgeDifference is the most by which the status of a working follower may be older than
+// that of its leader in the same sample. Both are renewed about once a second. In contrast, the
+// status of a follower that was migrating to vqueues was 13 s older (Restate 1.7.12).
 const maxStatusAgeDifference = 5 * time.Second
 
 // A replicaSample is the status of a replica in a progressSample.
@@ -396,13 +401,14 @@ type replicaSample struct {
 	reported time.Time // by the clock of node; zero if unknown
 }
 
-// isStaleBeside reports whether the status is much older than that of leader, and lacks records.
+// isStaleBeside reports whether the replica has applied fewer records than the given leader, and
+// its status is more than maxStatusAgeDifference older than the leader's.
 func (r replicaSample) isStaleBeside(leader leaderSample) bool {
 	isOld := !r.reported.IsZero() && leader.reported.Sub(r.reported) > maxStatusAgeDifference
 	return isOld && r.applied < leader.applied
 }
 
-// addReplica records the status of a replica of partition id, whatever its mode.
+// addReplica records the status of a replica of the given partition, whether leader or follower.
 func (s *progressSample) addReplica(id cluster.PartitionID, replica replicaSample) {
 	if s.replicas == nil {
 		s.replicas = make(map[replicaID]replicaSample)
@@ -412,8 +418,9 @@ func (s *progressSample) addReplica(id cluster.PartitionID, replica replicaSampl
 	s.replicas[replicaID{id, replica.node.ID}] = replica
 }
 
-// showsVacancy reports whether partition id has no leader in the sample, although the sample has
-// rows of the node leader, which led it at another time.
+// showsVacancy reports whether the sample proves that the given partition has no leader. The
+// parameter leader is the node that led the partition at another time. That node must have rows in
+// the sample, or the row of its replica may just be missing.
 func (s *progressSample) showsVacancy(id cluster.PartitionID, leader cluster.NodeID) bool {
 	_, hasLeader := s.leaders[id]
 	return !hasLeader && s.reporters[leader]
@@ -425,9 +432,9 @@ type replicaID struct {
 	node      cluster.NodeID
 }
 
-// PaceOf returns whether the replica of partition id on node keeps up with its leader, according to
-// the observers for which isTrusted is true. For PaceBehind, lag is the number of records that the
-// replica lacked in the last sample. It is 0 otherwise.
+// PaceOf returns whether the given node's replica of the given partition keeps up with its leader.
+// It uses only the samples of the observers for which isTrusted returns true. For PaceBehind, lag
+// is the number of records that the replica lacked in the last sample. It is 0 otherwise.
 func (c *Capture) PaceOf(
 	id cluster.PartitionID, node cluster.NodeID, isTrusted func(observer cluster.NodeID) bool,
 ) (pace Pace, lag cluster.LSN) {
@@ -444,7 +451,7 @@ func (c *Capture) PaceOf(
 	return pace, lag
 }
 
-// paceIn is like Capture.PaceOf for the samples of one observer.
+// paceIn computes the results of Capture.PaceOf from the samples of one observer.
 func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, lag cluster.LSN) {
 	earlier, last := lastPair(samples)
 	switch {
@@ -471,8 +478,9 @@ func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, la
 	return PaceKeepsUp, 0
 }
 
-// lastPair returns the last of samples, and the newest that is minSampleInterval older. Either is
-// nil if there is no such sample with a time.
+// lastPair selects two samples to compare: the last one, and the newest one that is at least
+// minSampleInterval older. It ignores samples without a time. Either result is nil if there is no
+// such sample.
 func lastPair(samples map[uint8]*progressSample) (earlier, last *progressSample) {
 	for _, number := range slices.Backward(slices.Sorted(maps.Keys(samples))) {
 		switch sample := samples[number]; {
@@ -486,8 +494,8 @@ func lastPair(samples map[uint8]*progressSample) (earlier, last *progressSample)
 	return nil, last
 }
 
-// HasAdvanced reports whether the progress samples of any observer show that the replica of
-// partition id on node has applied a record, or has started, between two samples.
+// HasAdvanced reports whether the given node's replica of the given partition applied a record, or
+// started, between two progress samples of any observer.
 func (c *Capture) HasAdvanced(id cluster.PartitionID, node cluster.NodeID) bool {
 	if c.Progress == nil {
 		return false
@@ -503,18 +511,20 @@ func (c *Capture) HasAdvanced(id cluster.PartitionID, node cluster.NodeID) bool 
 	return false
 }
 
-// A logletCopy identifies a loglet in one process of a log server.
+// A logletCopy identifies the copy of a loglet on one log server, in one generation of that server.
 type logletCopy struct {
 	server cluster.GenerationalNodeID
 	loglet cluster.LogletID
 }
 
-// A backlog has the tails of a logletCopy: local_tail, which is synced to disk, and
-// staging_local_tail.
+// A backlog holds two positions in a logletCopy. stored is the end of the records that are synced
+// to disk (column local_tail), and accepted is the end of the records that the log server has
+// accepted (column staging_local_tail).
 type backlog struct{ stored, accepted LogletOffset }
 
-// Backlogs returns two sets of log servers. Those in syncing had records to store in some sample.
-// Those in stalled have not stored a record that they had accepted at least 3 s earlier.
+// Backlogs returns two sets of log servers, to detect a server that no longer writes to its disk.
+// The servers in syncing had accepted records that they had not yet stored, in some sample. The
+// servers in stalled had still not stored a record at least 3 s after accepting it.
 //
 // The size of a backlog proves nothing. Measured with Restate 1.7.12 and 1.8.1: healthy servers were
 // up to 1,572 records behind, and had stored them 3 s later in all of 960 readings.

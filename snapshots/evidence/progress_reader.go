@@ -21,8 +21,8 @@ const (
 // sampleQueryPattern matches a query for a progress sample, and captures the observer, if any.
 var sampleQueryPattern = text.LazyRegexp(`SELECT '(N\d+)?' AS ` + sampledByColumn)
 
-// allReplicasQueryEnd ends the query for a sample of all replicas. The query of restate-lint 0.5
-// and older selects only the leaders.
+// allReplicasQueryEnd is the suffix by which the query for a progress sample of all replicas is
+// recognized. The query of restate-lint 0.5 and older selects only the leaders.
 const allReplicasQueryEnd = "effective_mode FROM partition_state"
 
 // addSampleRow adds a row of a progress sample: either the status of a replica or the tail of a
@@ -64,7 +64,8 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	return true
 }
 
-// addReplicaRow adds the status of the replica of partition id on node. A row without a mode is
+// addReplicaRow adds the status in row to the sample, as that of the given node's replica of the
+// given partition. A row without the column effective_mode counts as a leader, because it comes
 // from a query that selected only leaders.
 func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.GenerationalNodeID, row *rowCells) {
 	applied := text.Uint[cluster.LSN](row.Cell("applied_log_lsn"))
@@ -85,8 +86,9 @@ func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.Gene
 	}
 }
 
-// adoptProgressSamples completes the status of each processor from the progress samples: the result
-// of NewestMode, and the LSNs of a leader.
+// adoptProgressSamples updates each entry of l.Processors with the newer data in the progress
+// samples. It records the mode that NewestMode returns and, for a processor that was sampled as the
+// leader, its applied and archived LSNs.
 func (l *LiveState) adoptProgressSamples() {
 	var samples []*progressSample // in a fixed order, which breaks ties
 	for _, series := range lists.SortedEntries(l.progress.series) {

@@ -28,7 +28,7 @@ type Reader struct {
 	scanner     text.Scanner
 	listsInputs bool
 	hasDump     bool // a status dump was read
-	// nearbyTables has the results of ReadNearbyNodeList.
+	// nearbyTables holds the tables that ReadNearbyNodeList has read.
 	nearbyTables []*pasted.Output
 }
 
@@ -77,8 +77,9 @@ func (r *Reader) ReadMounts(fsys fs.FS) {
 // names of input files.
 func (r *Reader) Metadata() *snapshots.Builder { return r.metadata }
 
-// ReadFile detects the format of source and adds its contents to the snapshot. named is set if the
-// user named this file, which makes unrecognized content a gap.
+// ReadFile detects the format of source and adds its contents to the capture. The parameter named
+// is true if the user passed this file explicitly, as opposed to its directory. Unrecognized
+// content is then recorded as a gap.
 func (r *Reader) ReadFile(source *text.Source, named bool) { r.read(newInputFile(source, "", named)) }
 
 func (r *Reader) read(file *inputFile) {

@@ -101,8 +101,9 @@ func (c *Capture) finalizeEvidence() {
 	c.recordUnaskedServers()
 }
 
-// finalizeRepository reduces the repository to the prefix that the workers use. If the input does not
-// show that prefix, the listing counts as failed.
+// finalizeRepository reduces the snapshot repository to the files under the path prefix that the
+// workers use. If that prefix cannot be determined, it discards all files, and records a failed
+// request and a gap.
 func (c *Capture) finalizeRepository() {
 	if c.Repository.Finalize(c.findClusterName(), c.snapshotDestination()) {
 		c.judgeScriptListings()
@@ -117,8 +118,8 @@ func (c *Capture) finalizeRepository() {
 	})
 }
 
-// snapshotDestination returns the destination of the workers that report one, or the zero value
-// unless there is exactly one.
+// snapshotDestination returns the URL to which the workers upload snapshots, according to the
+// settings that they reported. It returns the zero value if they reported none, or disagree.
 func (c *Capture) snapshotDestination() repository.Destination {
 	ofWorkers := lists.Filter(c.Live.SettingsOf(SettingSnapshotDestination), func(s *Setting) bool {
 		node := c.Nodes.Get(s.Node)
@@ -135,9 +136,12 @@ func (c *Capture) snapshotDestination() repository.Destination {
 // script saves the listings of snapshot repositories.
 var scriptListingPattern = text.LazyRegexp(`^snapshots/[^/]+\.txt$`)
 
-// judgeScriptListings tells the repository what the listings of the capture script prove. They are
-// complete if they ended without an error, and the input has each of them undamaged. The output of
-// one that failed is partial. Any other listing may have been filtered.
+// judgeScriptListings marks the capture script's listings of the snapshot repository as complete or
+// as partial. Only a complete listing proves that an unlisted file does not exist.
+//
+// The listings are partial if one of the commands failed. They are complete if all commands asked
+// for every file and ended without an error, and the input contains each output undamaged.
+// Otherwise they are left unmarked, because they may have been filtered.
 func (c *Capture) judgeScriptListings() {
 	if c.Record == nil {
 		return
@@ -157,8 +161,10 @@ func (c *Capture) judgeScriptListings() {
 	}
 }
 
-// doubtLooseNulls sets Gap.MayBeMistyped. restatectl also prints null for a mistyped key, so only a
-// capture record or a complete store shows that a document does not exist.
+// doubtLooseNulls sets Gap.MayBeMistyped for each export of nodes_config, bifrost_config or
+// partition_table that contains only null. restatectl prints null for a mistyped key as well as for
+// a missing document. The null is trusted only if the capture record lists the request, or if it
+// comes from a completely read store.
 func (c *Capture) doubtLooseNulls() {
 	required := []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 	store := c.completeStoreName()
@@ -180,7 +186,8 @@ func (c *Capture) completeStoreName() text.Untrusted {
 	return ""
 }
 
-// describeOrigin summarizes the evidence in c.Origin, for the packages that know only the metadata.
+// describeOrigin fills in c.Origin, the summary of the evidence for packages that use only the
+// Snapshot.
 func (c *Capture) describeOrigin() {
 	origin := &c.Origin
 	origin.ClusterName = c.findClusterName()
@@ -211,8 +218,9 @@ func (c *Capture) describeOrigin() {
 	}
 }
 
-// isBucketWithEpochs reports whether store is a copy of a bucket that has epoch metadata. Such a copy
-// was not limited to the nodes and the logs, and its cluster has had a partition table.
+// isBucketWithEpochs reports whether store is a copy of a bucket that contains epoch metadata. Such
+// a copy should also contain the partition table: it was not limited to the nodes and the logs, and
+// epoch metadata proves that the cluster has had a partition table.
 func isBucketWithEpochs(store *stores.Store) bool {
 	return store.Kind == stores.ObjectStore && slices.ContainsFunc(store.Values, func(value stores.Value) bool {
 		return documents.KindOf(value.Key) == documents.EpochMetadata
@@ -337,7 +345,8 @@ var (
 	knownReadResults = []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped, "not-connected", "out-of-time", "failed"}
 )
 
-// recordUnknownValues adds the unknown words in the live state to UnknownValues.
+// recordUnknownValues adds to c.UnknownValues the states, modes and setting values in the live
+// state that restate-lint does not know.
 func (c *Capture) recordUnknownValues() {
 	for _, o := range c.Observations {
 		switch {
@@ -366,7 +375,8 @@ func (c *Capture) recordUnknownValues() {
 	}
 }
 
-// findNewestRelease returns the value of snapshots.MetadataOrigin.NewestRelease.
+// findNewestRelease returns the newest Restate release found in the server configurations, the
+// cluster markers and the server logs, or the zero Release.
 func (c *Capture) findNewestRelease() cluster.Release {
 	releases := []cluster.Release{{}}
 	for _, config := range c.Configs {

@@ -73,7 +73,8 @@ func textDecoder(file *inputFile, add decoder) decoder {
 	}
 }
 
-// detectGoldenFile detects a golden file that the user named as if it were a capture.
+// detectGoldenFile detects a golden file that the user passed as if it were a capture. The returned
+// decoder records a gap that explains the mistake.
 func detectGoldenFile(file *inputFile) decoder {
 	if !file.named || !documents.IsGoldenFile(file.Head(documents.SniffSize)) {
 		return nil
@@ -81,8 +82,9 @@ func detectGoldenFile(file *inputFile) decoder {
 	return func(r *Reader) { r.metadata.AddGap(file.newGap(documents.ReasonGoldenFile).WithHint()) }
 }
 
-// detectOwnOutput detects a report or a golden file that an earlier run wrote beside the exports.
-// Its decoder adds nothing, so that the next run gives the same report.
+// detectOwnOutput detects a report or a golden file that an earlier run of restate-lint wrote next
+// to the exports. The returned decoder does nothing, so that such a file does not change the
+// report.
 func detectOwnOutput(file *inputFile) decoder {
 	if file.mustBeInput() || !documents.IsOwnOutput(file.scanner.Lookahead(shortSniffSize)) {
 		return nil

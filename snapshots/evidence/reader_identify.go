@@ -23,11 +23,12 @@ const (
 	UnrelatedFile FileClass = iota
 	// DumpFile was written by `restatectl status --dump`, and is a capture by itself.
 	DumpFile
-	// DocumentFile makes its folder a capture: it passes Reader.isExport, or has the results of the
-	// capture script's requests.
+	// DocumentFile contains metadata (see Reader.isExport) or the results of the capture script's
+	// requests. A folder with such a file is a capture.
 	DocumentFile
-	// NodeListFile has a table of nodes, but no nodeset and no fault. Runbooks and CI logs quote
-	// such tables, so it makes no capture. A file that was named is a DocumentFile instead.
+	// NodeListFile contains a table of nodes, but no nodeset and no sign of a fault. Runbooks and CI
+	// logs quote such tables, so this file does not make its folder a capture. If the user passed the
+	// file explicitly, it is a DocumentFile instead.
 	NodeListFile
 	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
 	ListingFile
@@ -70,8 +71,9 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	return class, r.capture.uniqueKeys(name)
 }
 
-// extendHead returns as much of source as is needed to identify it: head, or more for the formats
-// that their start does not reveal. name is the base name of source.
+// extendHead returns as much of the start of source as is needed to identify it. That is head,
+// which the caller has already read, or more for formats that cannot be recognized from so little.
+// name is the base name of source, and named is true if the user passed the file explicitly.
 func extendHead(source *text.Source, name string, head []byte, named bool) []byte {
 	switch {
 	case hasConfigExtension(name): // a part of a configuration cannot be parsed
@@ -84,8 +86,9 @@ func extendHead(source *text.Source, name string, head []byte, named bool) []byt
 	return repository.ListingHead(source.Head)
 }
 
-// classify returns the class of source by what r found in file, the only one that it has read. file
-// is source, or its start if isCut is set. The first case that applies is the most significant.
+// classify returns the class of source. r must have read file, and nothing else. file contains all
+// of source, or only its start if isCut is true. If the content fits several classes, the first
+// matching case in the function decides.
 func (r *Reader) classify(file *inputFile, source *text.Source, isCut, named bool) FileClass {
 	capture, name := r.capture, path.Base(string(source.Name))
 	if r.isExport(file, isCut) {
@@ -113,7 +116,7 @@ func (r *Reader) classify(file *inputFile, source *text.Source, isCut, named boo
 	case hasOutput, slices.ContainsFunc(capture.Gaps, isFailedExport):
 		return OutputFile
 	case named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence():
-		return OutputFile // a long text, or a wrapper's long string
+		return OutputFile // the output lies beyond the start, or in a long JSON string
 	case len(capture.Configs) > 0 && hasConfigExtension(name),
 		named && len(capture.Configs)+len(capture.DeploymentFiles) > 0:
 		return ConfigFile
@@ -125,8 +128,8 @@ func (r *Reader) classify(file *inputFile, source *text.Source, isCut, named boo
 	return UnrelatedFile
 }
 
-// HasTable reports whether head, the start of a file, has a table that restatectl printed, a
-// progress sample or ingress reads. Unlike with Identify, the name of the file has no effect.
+// HasTable reports whether head, the start of a file, contains a table that restatectl printed, a
+// progress sample or ingress reads. Unlike Reader.Identify, it ignores the name of the file.
 func HasTable(head []byte) bool {
 	r := NewReader("")
 	r.ReadFile(text.FromBytes("output", head), true)
@@ -134,8 +137,9 @@ func HasTable(head []byte) bool {
 	return hasPastedTable || r.live.progress.rowCount > 0 || r.live.hasIngressReads
 }
 
-// uniqueKeys identifies the documents of c that a capture can contain only once. All of them come
-// from one file, which has the given base name.
+// uniqueKeys returns a key for each item in c that one capture can contain only once, such as
+// "nodes_config". Two files with a key in common therefore conflict, even if their contents differ.
+// c must have been read from a single file, and name is the base name of that file.
 func (c *Capture) uniqueKeys(name string) (keys []string) {
 	for _, d := range c.Documents {
 		if d.Kind.IsStored() {
@@ -156,15 +160,19 @@ var (
 	logTables  = []pasted.Command{pasted.LogsList, pasted.LogsDescribe, pasted.LogsDescribeExtra, pasted.SQLLogs}
 )
 
-// hasSavedTable reports whether f, which has been read, is saved output with one of tables.
+// hasSavedTable reports whether f contains the output of one of the given commands, and is not a
+// file that may merely quote it as an example. f must have been read already.
 func (f *inputFile) hasSavedTable(tables []pasted.Command) bool {
 	isInFile := func(table pasted.Command) bool { return slices.Contains(f.contents, snapshots.Content(table)) }
 	return slices.ContainsFunc(tables, isInFile) && f.mayBeTranscript()
 }
 
-// isExport decides whether the content of file, the only one that r has read, makes its folder a
-// capture: it gave Restate's metadata, as a document or as a table that has logs or shows lost
-// data, or was refused as such a document. isCut is set if file is only the start of a longer one.
+// isExport reports whether file contains Restate's metadata, which makes its folder a capture. That
+// is true of a metadata document, even one that was too malformed to be read, and of a table that
+// lists logs or proves that data was lost.
+//
+// r must have read file, and nothing else. isCut is true if file is only the start of a longer
+// file.
 func (r *Reader) isExport(file *inputFile, isCut bool) bool {
 	isMetadata := func(d *documents.Document) bool {
 		switch d.Kind {
@@ -175,16 +183,18 @@ func (r *Reader) isExport(file *inputFile, isCut bool) bool {
 				return true
 			}
 		}
-		// The kind rests on keys such as "services", which the JSON of other programs has too.
+		// The kind was inferred from keys such as "services", which the JSON of other programs has too,
+		// so more evidence is needed.
 		return d.Kind.IsStored() && (file.mustBeInput() || documents.HasMetadataTerms(file.Head(file.Size)))
 	}
 	hasSavedTable := file.hasSavedTable(logTables) || r.capture.HasPastedEvidence() && file.mayBeTranscript()
 	return hasSavedTable || file.isRefusedDocument || slices.ContainsFunc(r.capture.Documents, isMetadata)
 }
 
-// resemblesExport reports whether head, the start of content that could not be read, was meant as a
-// metadata document. It may lack keys, be wrapped in other JSON, have the single quotes that Python
-// prints, or be encoded as UTF-16. isRejected is set if the reader found a malformed JSON value.
+// resemblesExport reports whether content that could not be read was probably meant as a metadata
+// document. head is the start of the content. It recognizes documents that lack keys, are wrapped
+// in other JSON, have the single quotes that Python prints, or are encoded as UTF-16. isRejected is
+// true if the reader found a malformed JSON value in the content.
 func resemblesExport(head []byte, isRejected bool) bool {
 	if IsUTF16(head) {
 		head = head[2:]
@@ -195,19 +205,19 @@ func resemblesExport(head []byte, isRejected bool) bool {
 	return (isRejected || hasEntries) && documents.HasMetadataTerms(head) && !documents.IsOwnOutput(head)
 }
 
-// documentListPattern matches the key under which a metadata document has its entries.
+// documentListPattern matches the key of the main list of a metadata document, such as "nodes":.
 var documentListPattern = text.LazyRegexp(`"(?:nodes|logs|partitions)"\s*:`)
 
-// isOwnOutput reports whether source is a report or a golden file, even with its keys sorted. It
-// reads the whole file.
+// isOwnOutput reports whether source is a report or a golden file of restate-lint. It reads the
+// whole file, so that it also recognizes one whose keys another tool has sorted.
 func isOwnOutput(source *text.Source) bool {
 	return source.Size <= MaxTextSize && documents.IsOwnOutput(source.Head(source.Size))
 }
 
 func hasVersion(d *documents.Document) bool { return d.Version > 0 }
 
-// mayBeLongSession reports whether the file name, which starts with head, may be a terminal session
-// whose exports begin after head.
+// mayBeLongSession reports whether the file with the given name, which starts with head, may be a
+// saved terminal session in which the exported documents come later than head.
 func mayBeLongSession(name string, head []byte) bool {
 	suggestsSession := path.Ext(name) == ".txt" || bytes.Contains(head, []byte("restatectl "))
 	return suggestsSession && !startsLikeJSON(head) && !serverlog.IsLog(head) && !repository.IsListing(head)

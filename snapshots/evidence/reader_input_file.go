@@ -59,10 +59,10 @@ func explainUnrecognizedFile(file *inputFile) documents.Gap {
 
 const reasonUnrecognized = "not Restate metadata, restatectl output or a server configuration"
 
-// ReasonUTF16 is the reason of a gap for a file in UTF-16.
+// ReasonUTF16 is the Gap.Reason for a file that is encoded as UTF-16.
 const ReasonUTF16 = "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
 
-// IsUTF16 reports whether head, the start of a file, is a byte order mark of UTF-16.
+// IsUTF16 reports whether head, the start of a file, begins with a UTF-16 byte order mark.
 func IsUTF16(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
 }
@@ -146,11 +146,14 @@ type inputFile struct {
 	hasNull, hasEmptyArray, hasOtherJSON bool
 	// hasNodesAndLogs is set if one JSON object seems to combine the two documents of an export.
 	hasNodesAndLogs bool
-	// rejection is why the first JSON value that may have been meant as a document is none.
+	// rejection describes why a JSON value that may have been meant as a document could not be read as
+	// one. Only the first such value is recorded.
 	rejection *documents.Gap
-	// malformedExport is the first rejection of a value that resembles an export.
+	// malformedExport is the gap for the first JSON value that resembles an export, but has the wrong
+	// shape. It is reported even if other content of the file was recognized.
 	malformedExport *documents.Gap
-	// isRefusedDocument is set if nothing was read from the file, and resemblesExport holds.
+	// isRefusedDocument is set if nothing could be read from the file, although it seems to be meant
+	// as a metadata document. See resemblesExport.
 	isRefusedDocument bool
 	// hasGap is set once a gap was created for the file.
 	hasGap bool
@@ -172,7 +175,8 @@ func (f *inputFile) addContent(content snapshots.Content) {
 	}
 }
 
-// mustBeInput reports whether the user or the name of the file declares it as input.
+// mustBeInput reports whether the file is certainly meant as input: the user passed it explicitly,
+// it is a value from a metadata store, or it has a name such as nodes_config.json.
 func (f *inputFile) mustBeInput() bool {
 	return f.named || f.key != "" || documents.IsInputFileName(string(f.Name))
 }

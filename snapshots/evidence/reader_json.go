@@ -157,8 +157,9 @@ func (r *Reader) readRows(file *inputFile, results *resultReader) (recognized bo
 	return recognized, err
 }
 
-// rejectBrokenJSON records err, which may be nil, as the reason why a JSON value in source is no
-// document.
+// rejectBrokenJSON stores err in f.rejection, as the reason why a JSON value in source could not be
+// read as a document. It does nothing if err is nil, if f is not expected to contain a document, or
+// if f already has a rejection.
 func (f *inputFile) rejectBrokenJSON(source *text.Source, err error) {
 	if err != nil && f.expected && f.rejection == nil {
 		located := documents.GapForError(source, err)

@@ -36,9 +36,11 @@ type transcript struct {
 	warnings []Observation
 	// tooLarge is set if the text exceeds a limit, so that some output may be missing.
 	tooLarge bool
-	// isAlteredArchive is set if an expected file has the remains of an archive.
+	// isAlteredArchive is set if a file that should contain a document is a corrupted archive instead.
+	// See archives.IsAltered.
 	isAlteredArchive bool
-	// hasNestedDocument is set if other JSON encloses a metadata document, which is then not read.
+	// hasNestedDocument is set if a metadata document is nested inside other JSON. Such a document is
+	// not read.
 	hasNestedDocument bool
 
 	wrappedTexts int
@@ -63,16 +65,18 @@ func (t *transcript) hasEvidence() bool {
 	return t.isAlteredArchive || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
-// mayBeTranscript reports whether output of restatectl between other text in f counts as an export.
-// In documentation, source code and configurations, it is an example unless the user names the file.
+// mayBeTranscript reports whether restatectl output that is embedded in other text in f counts as
+// an export. It is false for documentation, source code and configuration files, which may merely
+// quote an example, unless f.expected is set. JSON that is embedded in such a file is not read. Its
+// tables are still read, but do not make its folder a capture.
 func (f *inputFile) mayBeTranscript() bool {
 	name := string(f.Name)
 	mayQuoteExamples := documents.IsMarkup(name) || documents.IsSourceCode(name) || hasConfigExtension(name)
 	return f.expected || !mayQuoteExamples
 }
 
-// searchText returns the output of restatectl in file, from the byte offset from on. It takes
-// nothing from an altered archive, whatever the name of the file.
+// searchText searches file for output of restatectl, starting at the given byte offset. It extracts
+// nothing from a corrupted archive (see archives.IsAltered), whatever the name of the file.
 func searchText(file *inputFile, from int64) *transcript {
 	found := new(transcript)
 	limit := int64(maxAuxiliaryFileSize)
@@ -85,7 +89,7 @@ func searchText(file *inputFile, from int64) *transcript {
 	}
 	content := file.content(MaxTextSize)
 	if archives.IsAltered("", content) {
-		found.isAlteredArchive = file.expected // a stray file in a capture is merely not read
+		found.isAlteredArchive = file.expected // other files are simply not read
 		return found
 	}
 	start := min(int(from), len(content))
@@ -101,15 +105,16 @@ func searchText(file *inputFile, from int64) *transcript {
 	return found
 }
 
-// isSavedOutput reports whether content has a shell prompt or the terms of Restate's metadata, and
-// is not an HTML report, which may quote both.
+// isSavedOutput reports whether content looks like a saved terminal session or export: it contains
+// a shell prompt, or keys that are typical of Restate's metadata. It is false for an HTML report,
+// which may quote both.
 func isSavedOutput(content []byte) bool {
 	isHTML := bytes.HasPrefix(content, []byte("<!doctype html"))
 	return !isHTML && (pasted.HasPrompt(content) || documents.HasMetadataTerms(content))
 }
 
-// addTables adds the tables and warnings in content, the text of source, from the byte offset from
-// on.
+// addTables adds to t the tables of restatectl in content, and its warnings about partial results.
+// content is the text of source, and the search starts at the given byte offset.
 func (t *transcript) addTables(source *text.Source, content []byte, from int) {
 	tables, complete := pasted.ReadTables(source, content, from)
 	t.tables = append(t.tables, tables...)
@@ -122,8 +127,9 @@ func (t *transcript) addTables(source *text.Source, content []byte, from int) {
 	}
 }
 
-// addValues adds the JSON from Restate in content, the text of source, from the byte offset from
-// on. depth is the number of JSON strings that enclose content.
+// addValues adds to t the JSON values in content that come from Restate. content is the text of
+// source, and the search starts at the given byte offset. It also searches inside JSON strings;
+// depth is the number of such strings that already enclose content.
 func (t *transcript) addValues(source *text.Source, content []byte, from, depth int) {
 	has := func(token string) bool { return bytes.Contains(content[from:], []byte(token)) }
 	if !has(`"`) && !has("[") && !has("null") {
@@ -283,9 +289,9 @@ func (c *Capture) HasPastedEvidence() bool {
 	return c.hasPastedNodesets() || len(c.Pasted.NodesWithLostData()) > 0
 }
 
-// ReportedDown returns one observation for each node that some observation shows as offline or
-// dead, and none as running. The result keeps the order of the observations, which are not yet
-// sorted when Reader.Identify asks.
+// ReportedDown returns one observation for each node that was observed as offline or dead, and
+// never as running. The result keeps the order of c.Observations, which are not sorted yet when it
+// is called from Reader.Identify.
 func (c *Capture) ReportedDown() (down Observations) {
 	for _, own := range lists.GroupBy(c.Observations, func(o Observation) cluster.NodeID { return o.Target.ID }) {
 		i := slices.IndexFunc(own, func(o Observation) bool { return o.State == Offline || o.State == Dead })
@@ -305,8 +311,9 @@ func (c *Capture) hasPastedNodesets() bool {
 	return c.Logs != nil || len(c.Pasted.Loglets()) > 0
 }
 
-// ReadNearbyNodeList reads source, a NodeListFile in a folder below the capture. It may be a note
-// of any age, so it adds nothing to the capture, and only shows whether the capture is outdated.
+// ReadNearbyNodeList reads source, a NodeListFile in a subfolder of the capture. Such a file may be
+// a note of any age, so its content is not added to the capture. It is used only to detect that the
+// captured nodes configuration is outdated.
 func (r *Reader) ReadNearbyNodeList(source *text.Source) {
 	separate := NewReader("")
 	separate.ReadFile(source, false)
@@ -315,8 +322,9 @@ func (r *Reader) ReadNearbyNodeList(source *text.Source) {
 	}
 }
 
-// recordNewerNodeTables calls recordNewerNodeTable for the tables in and near the capture. The
-// capture script records a change during its run itself.
+// recordNewerNodeTables adds gaps if the pasted tables in the capture, or those from
+// ReadNearbyNodeList, prove that the nodes configuration is outdated. It skips the tables in a
+// capture with a capture record, because the capture script itself detects changes during its run.
 func (r *Reader) recordNewerNodeTables() {
 	c := r.capture
 	if c.Nodes == nil {
@@ -330,9 +338,9 @@ func (r *Reader) recordNewerNodeTables() {
 	}
 }
 
-// recordNewerNodeTable adds a gap if tables are newer than the nodes configuration, and show that
-// one of its nodes has since been removed or disabled. The document takes precedence over the
-// tables, so a check would otherwise pass the cluster as it was before.
+// recordNewerNodeTable adds a gap if the given tables are newer than the nodes configuration, and
+// prove that one of its nodes has since been removed or disabled. The checks prefer the document to
+// the tables, so without the gap they would pass an outdated state of the cluster.
 func (c *Capture) recordNewerNodeTable(tables *pasted.Output) {
 	version, source := tables.NodesVersion()
 	if version <= uint64(c.Nodes.Document.Version) {

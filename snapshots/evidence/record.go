@@ -27,13 +27,15 @@ type CaptureRecord struct {
 	Node cluster.NodeID
 	// Addresses lists the node addresses that were passed to restatectl.
 	Addresses []text.Untrusted
-	// Clusters has, for each cluster that answered at the given addresses, those at which it did.
-	// The address of a load balancer can occur for several. It is empty if the capture script found
-	// one cluster to capture, and has at most 100 entries.
+	// Clusters is set if the given addresses led to more than one cluster. Each entry lists the
+	// addresses at which one cluster responded. The address of a load balancer can occur in several
+	// entries. Clusters is empty if the capture script found one cluster to capture, and has at most
+	// 100 entries.
 	Clusters [][]text.Untrusted
-	// OtherClusters lists the advertised addresses that led from the capturing machine to another
-	// cluster than the captured one, so that the script sent them no request. It has at most 100
-	// entries. Behind a forwarded port, the nodes with these addresses may be healthy.
+	// OtherClusters lists the advertised node addresses at which the capturing machine reached a
+	// different cluster, as can happen behind a forwarded port. The capture script sent no further
+	// requests to them, although the nodes that advertise them may be healthy. It has at most 100
+	// entries.
 	OtherClusters []text.Untrusted
 	// Requests lists the documents and tables that were requested from restatectl.
 	Requests []Request
@@ -45,9 +47,10 @@ type CaptureRecord struct {
 	// EtcdConnectFailures lists the reads that failed because the node could not connect to a
 	// member of etcd, including those that succeeded when the capture script repeated them.
 	EtcdConnectFailures []EtcdConnectFailure
-	// TLSError is the most precise error of the requests that got no TLS connection.
+	// TLSError is the most informative error among the requests for which no TLS connection could be
+	// established, or the zero value.
 	TLSError TLSError
-	// StoreError is the first error that a node got from the metadata store and passed on, sanitized
+	// StoreError is the first error of the metadata store that a node relayed to restatectl, sanitized
 	// for printing and shortened. It is "" if there is none, as when all reads timed out.
 	StoreError string
 
@@ -61,14 +64,15 @@ type CaptureRecord struct {
 
 	listings           int  // attempts to list a snapshot repository, except those that found it empty
 	hasFailedListing   bool // one of them failed
-	hasBucketListing   bool // one of them succeeded, and is of a bucket instead of a directory
+	hasBucketListing   bool // one of them succeeded, and listed a bucket, not a directory
 	hasDoubtfulListing bool // one of them printed an error, or was not asked for all files
 
 	lostEncoding documents.Kind // see FirstWithLostEncoding
 
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
 	storeSlow    bool                             // a metadata store request was slow
-	// the capture asked for a progress sample of all replicas, successfully or not
+	// hasReplicaSampleRequest is set if the capture asked for a progress sample of all replicas,
+	// successfully or not.
 	hasReplicaSampleRequest bool
 	// some command had no output, so its file is empty
 	hasEmptyOutput bool
@@ -81,9 +85,10 @@ type CaptureRecord struct {
 	uncopiedConfigs []documents.Gap // see recordUncopiedConfig
 	// answered identifies the requests that succeeded and had output. See addLostOutputs.
 	answered []FailedRequest
-	// outputs is nil for a handwritten or redacted record. See isLeftover.
+	// outputs lists the files that this run of the capture script tried to write. It is nil for a
+	// handwritten or redacted record. See isLeftover.
 	outputs outputList
-	// clusterName is the name that a node gave at the start of the capture, or "".
+	// clusterName is the cluster name that a node reported at the start of the capture, or "".
 	clusterName text.Untrusted
 }
 
@@ -117,7 +122,7 @@ type Request struct {
 type StoreResponse struct {
 	Node      cluster.NodeID
 	Succeeded bool
-	Latency   time.Duration // in whole seconds; high if the node cannot reach the store; 0 with TLS
+	Latency   time.Duration // whole seconds; high if the store is unreachable; 0 (unknown) with TLS
 }
 
 // An EtcdConnectFailure is a request that a node could not pass on to one member of etcd.
@@ -167,8 +172,8 @@ func parseRestatectlVersion(output string) cluster.Release {
 // shortSniffSize is the number of bytes inspected to recognize JSON, a log or a capture record.
 const shortSniffSize = 512
 
-// FoundSeveralClusters reports whether the given addresses answered for more than one cluster. The
-// capture script then saves nothing but this record. The receiver may be nil.
+// FoundSeveralClusters reports whether the addresses given to the capture script belong to more
+// than one cluster. The script then saves nothing but this record. The receiver may be nil.
 func (rec *CaptureRecord) FoundSeveralClusters() bool { return rec != nil && len(rec.Clusters) > 1 }
 
 // LeadsToOtherCluster reports whether address is among OtherClusters. The receiver may be nil.
@@ -285,8 +290,8 @@ func (rec *CaptureRecord) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
 	return nodes
 }
 
-// StoreFailedThrough reports whether reading from the metadata store failed through node id, and
-// succeeded through another node. The receiver may be nil.
+// StoreFailedThrough reports whether reading from the metadata store failed through the given node,
+// but succeeded through another node. The receiver may be nil.
 func (rec *CaptureRecord) StoreFailedThrough(id cluster.NodeID) bool {
 	succeeded := func(r StoreResponse) bool { return r.Succeeded }
 	succeededThroughNode := func(r StoreResponse) bool { return r.Succeeded && r.Node == id }
@@ -317,8 +322,9 @@ func (rec *CaptureRecord) MetadataStoreUnresponsive() bool {
 	if rec == nil || rec.MetadataStoreResponded() {
 		return false
 	}
-	// If the given address served a table at another moment, a failure to connect describes only
-	// the way to that address. Otherwise restatectl may have been sent on to servers that are down.
+	// A failure to connect normally counts against the store, because restatectl may have been
+	// redirected to metadata servers that are down. But if the given address served a table at another
+	// moment, the failure indicates only an unreliable connection to that address.
 	servedTable := slices.ContainsFunc(rec.Requests, func(r Request) bool { return r.Kind.IsLive() && !r.Failed })
 	readsStore := func(r Request) bool {
 		isUndelivered := r.tlsFailure != "" || r.isUnconnected && servedTable

@@ -59,8 +59,9 @@ func (e *recordEntry) latency() time.Duration {
 	return time.Duration(min(e.seconds.Uint(), 3600)) * time.Second
 }
 
-// selectsAllReplicas reports whether the query for a progress sample asked for all replicas. A
-// query that the server's release cannot answer does not count, because no retry would succeed.
+// selectsAllReplicas reports whether the query for a progress sample asked for all replicas. It is
+// false for a query that failed because the server's release lacks a column, since no retry would
+// succeed.
 func (e *recordEntry) selectsAllReplicas() bool {
 	return strings.HasSuffix(e.command.Str, allReplicasQueryEnd) && !strings.Contains(e.error.Str, unknownColumnError)
 }
@@ -113,7 +114,8 @@ func (e *recordEntry) field(name string) *gjson.Result {
 	return nil
 }
 
-// IsCaptureRecord reports whether a file that starts with head is capture.json, whatever its name.
+// IsCaptureRecord reports whether head is the start of a capture record, the file that the capture
+// script saves as capture.json.
 func IsCaptureRecord(head []byte) bool { return isCaptureRecord(head[:min(len(head), shortSniffSize)]) }
 
 func isCaptureRecord(head []byte) bool {
@@ -128,8 +130,9 @@ var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exi
 // exceeded its message size limit. restatectl reports its own limit without "grpc request error".
 var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
 
-// storeErrorPattern captures the error that a node got from the metadata store, without the tags
-// before it. It omits the errors of further nodes, and a bucket's XML, which can name an access key.
+// storeErrorPattern extracts from restatectl's output the error that a node got from the metadata
+// store, without the bracketed tags before it. The match stops before the errors of further nodes,
+// and before the XML response of a bucket, which can contain an access key.
 var storeErrorPattern = text.LazyRegexp(`other error: (?:\[\S+\] )*(.*?)(?: - https?://|<|\n|$)`)
 
 // lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because
@@ -232,7 +235,7 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 	return record
 }
 
-// parseAddresses splits the first 300 bytes of a comma-separated list.
+// parseAddresses splits a comma-separated list of addresses. It uses only the first 300 bytes.
 func parseAddresses(list gjson.Result) (addresses []text.Untrusted) {
 	for address := range strings.SplitSeq(text.Truncate(list.String(), 300), ",") {
 		if address != "" {
@@ -242,7 +245,8 @@ func parseAddresses(list gjson.Result) (addresses []text.Untrusted) {
 	return addresses
 }
 
-// recordOutcome records when and how request ended, and sets its field isUnconnected.
+// recordOutcome updates rec with the outcome of one request: the time at which it ended, and its
+// success or the reason for its failure. It also sets request.isUnconnected.
 func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
 	if request.LatestEnd.After(rec.FinishedAt) {
 		rec.FinishedAt = request.LatestEnd
@@ -321,8 +325,9 @@ func (rec *CaptureRecord) storeLatency(entry *recordEntry) time.Duration {
 	return entry.latency()
 }
 
-// hasSlowRequest reports whether one of some sequential requests to the metadata store was slow.
-// Older captures record only their start times.
+// hasSlowRequest reports whether a request to the metadata store was slow, given the start times of
+// requests that ran one after another. It infers the durations from the intervals, because older
+// captures record only start times.
 func hasSlowRequest(starts []time.Time) bool {
 	starts = slices.SortedFunc(slices.Values(starts), time.Time.Compare)
 	for i := 1; i < len(starts); i++ {
@@ -407,22 +412,24 @@ var scriptOutputPattern = text.LazyRegexp(`^(` +
 	`restatectl/(seen-by-N\d+|sample-[12](-by-N\d+)?-(leaders|tails)|ingress-reads)\.json|` +
 	`restatectl/sql-(nodes|logs|partitions|partition_state|partition_replica_set|loglet_workers|config)\.json)$`)
 
-// redactedCommandPattern matches a command that has lost its subcommand to `restate-lint redact`,
-// and so no longer identifies its file. That command copies no leftovers.
+// redactedCommandPattern matches a command from which `restate-lint redact` has removed the
+// subcommand, so that its output file can no longer be determined. That does no harm, because
+// redact does not copy leftover files (see isLeftover).
 var redactedCommandPattern = text.LazyRegexp(`^restatectl( --connect-timeout)?($| SELECT )`)
 
-// An outputList has the files that one run of the capture script tried to write, by their paths
-// relative to the capture record.
+// An outputList holds the files that one run of the capture script tried to write, keyed by their
+// paths relative to the capture record.
 type outputList map[string]outputAttempt
 
-// An outputAttempt is the last request for one file.
+// An outputAttempt records the time and the success of the last command that wrote to one file.
 type outputAttempt struct {
 	at        string // RFC 3339 in UTC, which sorts by time
 	succeeded bool
 }
 
-// SkipLeftover reports whether the file at the path name is left over from another capture, and if
-// so records that it was skipped. It returns false until the capture record has been read.
+// SkipLeftover reports whether the file with the given path is left over from an earlier capture in
+// the same folder, and if so records a gap for the skipped file. It returns false until the capture
+// record has been read.
 func (r *Reader) SkipLeftover(name string) bool {
 	if !r.capture.Record.isLeftover(name) {
 		return false
@@ -431,9 +438,9 @@ func (r *Reader) SkipLeftover(name string) bool {
 	return true
 }
 
-// isLeftover reports whether the path name is that of a file of the capture script, and this run
-// of the script did not write it. Such files remain when a capture is extracted over another one.
-// It returns false for a nil, handwritten or redacted record.
+// isLeftover reports whether the given path is one to which the capture script saves output, but
+// the run that rec describes did not write it. Such files remain when a capture is extracted over
+// another one. It returns false for a nil, handwritten or redacted record.
 func (rec *CaptureRecord) isLeftover(name string) bool {
 	if rec == nil || len(rec.outputs) == 0 && !rec.FoundSeveralClusters() {
 		return false
@@ -449,8 +456,9 @@ func (rec *CaptureRecord) isLeftover(name string) bool {
 	return scriptOutputPattern().MatchString(relative)
 }
 
-// add records the result of the command in entry, unless a later command has the same output. The
-// script may probe the store with the command that later fetches nodes_config.
+// add records whether the command in entry succeeded, under the path of its output file. If several
+// commands have the same path, the latest counts. For example, the script may probe the store with
+// the same command that later fetches nodes_config.
 func (l outputList) add(entry *recordEntry) {
 	name := entry.outputPath()
 	if name != "" && entry.at.Str >= l[name].at {
@@ -458,9 +466,12 @@ func (l outputList) add(entry *recordEntry) {
 	}
 }
 
-// addIngressReads records whether the script saved ingress reads. wasSaved is the field of
-// capture.json that says so. Older scripts lack it, but sent no reads without the key ranges of the
-// partitions. Call it after all commands have been added.
+// addIngressReads adds the file of ingress reads to l if the script saved it. Call it after all
+// commands have been added.
+//
+// wasSaved is the field of capture.json that says so. Older scripts do not write that field. For
+// them, the file is assumed to be saved if the key ranges of the partitions were captured, without
+// which they sent no reads.
 func (l outputList) addIngressReads(wasSaved gjson.Result) {
 	succeeded := wasSaved.Bool()
 	if !wasSaved.Exists() {
@@ -489,7 +500,8 @@ func (e *recordEntry) outputPath() string {
 	return ""
 }
 
-// samplePath is outputPath for the query of a progress sample.
+// samplePath returns the path at which the capture script saves the result of e, which must be the
+// query for a progress sample.
 func (e *recordEntry) samplePath() string {
 	name := "restatectl/sample-1"
 	if strings.Contains(e.command.Str, " 2 AS sample,") {

@@ -42,8 +42,8 @@ type FailedRequest struct {
 	// MissingNodes are the nodes whose rows the result lacks, in ascending order. It is empty if
 	// the whole request failed.
 	MissingNodes []cluster.NodeID
-	// Reason classifies the error of a request that failed as a whole, or for lack of a TLS
-	// connection to MissingNodes.
+	// Reason classifies the error if the whole request failed, or if the rows of MissingNodes are
+	// missing because no TLS connection to them could be established.
 	Reason FailureReason
 	// ErrorText is the beginning of the error output.
 	ErrorText string
@@ -107,12 +107,12 @@ func (c *Capture) HasQueryResult(table documents.Kind) bool {
 	return isComplete || slices.Contains(c.emptyTables, table)
 }
 
-// maxProbedNodes is the number of nodes to which the capture script limits its probes.
+// maxProbedNodes is the largest number of nodes that the capture script probes individually.
 const maxProbedNodes = 100
 
-// UnaskedNodes returns those of ids to which the capture script sent no request, although it tries
-// to probe each node. It returns nil if the script reached maxProbedNodes, or is too old to record
-// its address, and for a nil or handwritten record.
+// UnaskedNodes returns those of the given nodes to which the capture script sent no request,
+// although it normally probes every node. It returns nil if the script reached maxProbedNodes or is
+// too old to record the addresses that it was given, and for a nil or handwritten record.
 func (rec *CaptureRecord) UnaskedNodes(ids []cluster.NodeID) []cluster.NodeID {
 	if rec == nil || !rec.isFromScript || len(rec.Addresses) == 0 {
 		return nil
@@ -127,8 +127,8 @@ func (rec *CaptureRecord) UnaskedNodes(ids []cluster.NodeID) []cluster.NodeID {
 // emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.
 const emptyResultSize = 16
 
-// recordEmptyTable notes if file is the result of a query without rows. Only the file name then
-// identifies the table.
+// recordEmptyTable records that a table has no rows, if file is the empty result of a query. Only
+// the file name then identifies the table.
 func (c *Capture) recordEmptyTable(file *inputFile) {
 	if file.Size > emptyResultSize || strings.Join(strings.Fields(string(file.Head(emptyResultSize))), "") != "[]" {
 		return
@@ -191,15 +191,17 @@ func (e *recordEntry) identifyRequest() FailedRequest {
 // maxDownloadError limits the ErrorText of a request with the reason DownloadFailed, in bytes.
 const maxDownloadError = 320
 
-// addFailure completes failed from the outcome of request and its error output problem, and adds it
-// to the failed requests. It does nothing if the request returned its whole result.
+// addFailure fills in the given FailedRequest from the outcome of request, and appends it to
+// rec.failedRequests. problem is the error output of the request. addFailure does nothing if the
+// request returned its whole result, or failed only because the key, table or column does not exist
+// or the schema registry has the compact encoding.
 func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
 	isAbsent := request.NotFound && failed.Kind != documents.SnapshotRepository
 	isOtherRelease := strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
 	switch {
 	case failed.Kind == "" || len(rec.failedRequests) >= text.MaxElements:
 		return
-	case failed.Reason == DownloadFailed && request.Failed: // aws names the file first, and then the cause
+	case failed.Reason == DownloadFailed && request.Failed: // aws prints the path before the cause
 		request.ErrorText = escape.Sanitize(text.Truncate(StripURLCredentials(problem), maxDownloadError))
 		request.IsErrorTruncated = len(problem) > maxDownloadError
 	case request.tlsFailure != "":
@@ -222,8 +224,9 @@ func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, prob
 	rec.failedRequests = append(rec.failedRequests, failed)
 }
 
-// discardDownloadsOfFailedListing removes the failed downloads from the snapshot repository if its
-// listing failed too, because the listing comes first and has the same cause.
+// discardDownloadsOfFailedListing removes the failed downloads of snapshot files from
+// rec.failedRequests if listing the snapshot repository failed too. The listing comes first and
+// fails for the same cause, so it is enough to report that.
 func (rec *CaptureRecord) discardDownloadsOfFailedListing() {
 	isDownload := func(r FailedRequest) bool { return r.Reason == DownloadFailed }
 	isListing := func(r FailedRequest) bool { return r.Kind == documents.SnapshotRepository && !isDownload(r) }
@@ -389,8 +392,8 @@ func (c *Capture) findDamagedOutputs() {
 }
 
 // addLostOutputs adds a failed request for each request that the capture record lists as
-// successful, and whose output is not in the input. It adds a gap unless one already describes the
-// file.
+// successful, but whose output is missing from the input. It also adds a gap for that output,
+// unless there is one already.
 func (c *Capture) addLostOutputs() {
 	hasGap := make(map[string]bool)
 	isAnswer := make(map[string]bool) // the key's gap is itself the response, so no output is lost

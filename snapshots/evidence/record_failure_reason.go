@@ -79,8 +79,8 @@ const (
 	// TLSTimedOut means that the handshake of restatectl did not finish in time. A busy capturing
 	// machine and a hung server look the same.
 	TLSTimedOut FailureReason = "TLS timeout"
-	// TLSUnexplained means that restatectl got no connection to an https:// address, and did not say
-	// why. Only `restatectl sql` prints the cause.
+	// TLSUnexplained means that restatectl could not connect to an https:// address, and did not print
+	// the cause. Only `restatectl sql` prints it.
 	TLSUnexplained FailureReason = "no TLS connection"
 	// WrongPort means that a different service listens at the address, such as a node's ingress.
 	WrongPort FailureReason = "no node"
@@ -94,17 +94,19 @@ const (
 	// nodes, or be external, such as a bucket.
 	AwaitingStore FailureReason = "awaiting store"
 	// Joined means that the server has a node id, so it belongs to a cluster, but it does not serve
-	// requests yet. restatectl's errors do not tell it from a server that awaits provisioning.
+	// requests yet. restatectl reports the same errors for it as for a server that awaits
+	// provisioning.
 	Joined FailureReason = "joined"
 	// NoControlPlane means that some nodes respond, but neither a metadata server nor an admin node
 	// does.
 	NoControlPlane FailureReason = "headless"
-	// SeveralClusters means that the given addresses answered for more than one cluster, so that the
+	// SeveralClusters means that the given addresses belong to more than one cluster, so that the
 	// capture script discarded all responses.
 	SeveralClusters FailureReason = "several clusters"
 	// NotSent means that the capture script found no usable address to send the request to.
 	NotSent FailureReason = "not sent"
-	// UnknownPrefix means that a listing of snapshots does not show which prefix the workers use.
+	// UnknownPrefix means that the snapshot repository was listed, but it is unknown which of the path
+	// prefixes in the listing the workers use.
 	UnknownPrefix FailureReason = "unknown prefix"
 	// DownloadFailed means that the capture script could not fetch a file of the snapshot repository.
 	DownloadFailed FailureReason = "download failed"
@@ -185,7 +187,8 @@ func (r FailureReason) ErrorFragment() string {
 }
 
 // classifyError returns the state of the target node and the failure reason that a restatectl error
-// implies. For an error of restatectl's own connection, try parseTLSError first.
+// implies. It treats a rejected TLS handshake as a failed connection between two nodes. If the
+// error may concern restatectl's own connection, call parseTLSError first.
 func classifyError(errorText string) (NodeState, FailureReason) {
 	if parseTLSError(errorText, false).Reason.isTLSRejection() { // between two nodes
 		return Offline, ConnectFailed
@@ -199,20 +202,21 @@ func classifyError(errorText string) (NodeState, FailureReason) {
 	return "", UnknownReason
 }
 
-// A TLSError is the reason why restatectl got no TLS connection to a node. The request was never
-// delivered, so the error shows nothing about the node or the metadata store, unless the node's
-// certificate has expired. The zero value means that there was no such error.
+// A TLSError describes why restatectl could not establish a TLS connection to a node. The request
+// was never delivered, so the error proves nothing about the node or the metadata store, unless the
+// node's certificate has expired. The zero value means that there was no such error.
 type TLSError struct {
-	// Reason is one for which IsTLSFailure is true.
+	// Reason classifies the error. Reason.IsTLSFailure is true, except in the zero TLSError.
 	Reason FailureReason
 	// Text is the part of the error output that states the cause, such as "received fatal alert:
-	// CertificateRequired". It consists of known phrases, and so names no file or host.
+	// CertificateRequired". It is assembled from known phrases, so it never contains a file name or a
+	// host name.
 	Text string
 
 	precision int // higher for an error that says more about the cause
 }
 
-// IsTLSFailure reports whether r is the reason of a TLSError.
+// IsTLSFailure reports whether r means that restatectl could not establish a TLS connection.
 func (r FailureReason) IsTLSFailure() bool {
 	return r.isTLSRejection() || r == TLSTimedOut || r == TLSUnexplained
 }
@@ -222,8 +226,8 @@ func (r FailureReason) isTLSRejection() bool {
 	return r == TLSRejected || r == ServerCertificateExpired || r == ClientCertificateExpired
 }
 
-// NodesWithExpiredCertificates returns, in ascending order, the nodes at whose advertised addresses
-// restatectl was shown an expired certificate.
+// NodesWithExpiredCertificates returns, in ascending order, the nodes that presented an expired
+// certificate when restatectl connected to their advertised addresses.
 func (c *Capture) NodesWithExpiredCertificates() (ids []cluster.NodeID) {
 	for _, failed := range c.FailedRequests() {
 		if failed.Reason == ServerCertificateExpired && failed.Through != 0 {
@@ -238,9 +242,12 @@ func (c *Capture) NodesWithExpiredCertificates() (ids []cluster.NodeID) {
 	return lists.SortedUnion(ids)
 }
 
-// tlsErrors lists substrings of the errors of restatectl 1.7.12, the most precise first. Those with
-// isAmbiguous also occur without TLS. A server checks a client certificate after the client has
-// finished its part of the handshake, so restatectl often sees only that the connection closed.
+// tlsErrors lists the substrings by which TLS errors of restatectl 1.7.12 are recognized, the most
+// informative first.
+//
+// Entries with isAmbiguous also occur without TLS, and count only for https:// addresses. They are
+// needed because a server checks a client certificate after the client has finished its part of the
+// handshake, so that restatectl often sees only a closed connection.
 var tlsErrors = []struct {
 	part        string
 	reason      FailureReason
@@ -271,20 +278,22 @@ var tlsErrors = []struct {
 	{part: "transport error", reason: TLSUnexplained, isAmbiguous: true},
 }
 
-// isRelayedError reports whether output has an error that a node got from the metadata store or from
-// a peer, and returned to restatectl.
+// isRelayedError reports whether the output of restatectl contains an error that a node got from
+// the metadata store or from a peer, and passed on. restatectl itself did reach the node in that
+// case.
 func isRelayedError(output string) bool {
 	return strings.Contains(output, "other error") || strings.Contains(output, "grpc request error")
 }
 
-// certificateFaults are the details that restatectl adds to an alert or to an invalid certificate.
+// certificateFaults lists the words with which restatectl details a TLS alert or an invalid
+// certificate.
 var certificateFaults = []string{
 	"CertificateRequired", "CertificateExpired", "AccessDenied", "UnknownCA", "UnknownIssuer", "BadSignature",
 	"Expired", "NotValidYet",
 }
 
-// parseTLSError returns the TLSError in the error output of restatectl, if there is one. isHTTPS is
-// whether the request is known to have gone to an https:// address.
+// parseTLSError returns the TLSError in the error output of restatectl, or the zero value if there
+// is none. isHTTPS is true if the request is known to have gone to an https:// address.
 func parseTLSError(output string, isHTTPS bool) TLSError {
 	has := func(part string) bool { return strings.Contains(output, part) }
 	if isRelayedError(output) {
@@ -309,8 +318,9 @@ func parseTLSError(output string, isHTTPS bool) TLSError {
 	return TLSError{}
 }
 
-// findHTTPSTargets returns the nodes that the capture asked at an https:// address. Node 0 stands
-// for addresses, to which all other requests went. entries is the list "asked" of capture.json.
+// findHTTPSTargets returns the set of nodes that the capture script contacted at an https://
+// address. entries is the list "asked" of capture.json. The key 0 stands for the given addresses,
+// which received all requests that were not sent to a specific node.
 func findHTTPSTargets(addresses []text.Untrusted, entries gjson.Result) map[cluster.NodeID]bool {
 	isHTTPS := func(address text.Untrusted) bool { return strings.HasPrefix(string(address), "https:") }
 	targets := map[cluster.NodeID]bool{0: slices.ContainsFunc(addresses, isHTTPS)}
@@ -332,7 +342,9 @@ func (rec *CaptureRecord) usesTLS(entry *recordEntry) bool {
 	return rec.httpsTargets[through] || strings.Contains(entry.command.Str, "https:")
 }
 
-// recordTLSError notes in request, and in the record, if the command of entry got no TLS connection.
+// recordTLSError checks whether the command of entry failed to establish a TLS connection. If so,
+// it stores the reason and the error text in request, and updates rec.TLSError if this error is
+// more informative.
 func (rec *CaptureRecord) recordTLSError(request *Request, entry *recordEntry) {
 	if !request.Failed || !strings.Contains(entry.command.Str, "restatectl") {
 		return
@@ -349,8 +361,9 @@ func (rec *CaptureRecord) recordTLSError(request *Request, entry *recordEntry) {
 	}
 }
 
-// recordUnaskedServers adds a failed request for the metadata servers that restatectl lists as
-// unreachable only because it got no TLS connection to them. Their state is then unknown.
+// recordUnaskedServers handles the metadata servers that restatectl lists as unreachable only
+// because it could not establish a TLS connection to them. Their state is unknown, so it records
+// one failed request that lists them as missing.
 func (c *Capture) recordUnaskedServers() {
 	failed := FailedRequest{Kind: MetadataServersRequest}
 	for i := range c.Observations {

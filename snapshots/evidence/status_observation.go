@@ -43,7 +43,8 @@ type Observation struct {
 	// EndedGeneration is the generation of the target's process that the observer knows to have
 	// shut down. It is 0 unless Reason is ShutDown and the error names that process.
 	EndedGeneration uint32
-	// reasonIfHTTPS replaces Reason if the target turns out to have an https:// address.
+	// reasonIfHTTPS is the reason that the error implies if the target has an https:// address. It
+	// replaces Reason once that is known.
 	reasonIfHTTPS FailureReason
 	// FromClient is set if restatectl contacted the target from the machine that took the capture.
 	// Nodes may be able to reach a target that restatectl cannot.
@@ -80,13 +81,14 @@ type Observation struct {
 	Uptime time.Duration
 }
 
-// MayBeOutdated reports whether the observation is a row of `restatectl status` with ERR! in place
-// of the node's own response. Such a row can still have the uptime of a process that has just exited
-// (Restate 1.8.1).
+// MayBeOutdated reports whether the observation shows the node as running, but comes from a row of
+// `restatectl status` with "ERR!" in place of the node's own response. Such a row can still show
+// the uptime of a process that has just exited (Restate 1.8.1).
 func (o *Observation) MayBeOutdated() bool { return o.metadataStatus == "err!" && o.State.IsRunning() }
 
-// IsFromTableQuery reports whether the observation is a warning that the query of a table lacks the
-// rows of the target. The capture script sends these queries after its probes of the nodes.
+// IsFromTableQuery reports whether the observation comes from restatectl's warning that the result
+// of a SQL query lacks the rows of the target. The capture script sends these queries after its
+// probes of the nodes.
 func (o *Observation) IsFromTableQuery() bool {
 	return o.document != nil && o.document.Kind == kindWarnings
 }
@@ -250,7 +252,8 @@ func (obs Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
 	return alive
 }
 
-// deleteUnreached removes, in place, the nodes that a query warning reports as offline.
+// deleteUnreached removes from the given slice the nodes that a warning of a SQL query reports as
+// offline, and returns the modified slice.
 func (obs Observations) deleteUnreached(nodes []cluster.NodeID) []cluster.NodeID {
 	unreached := make(map[cluster.NodeID]bool)
 	for i := range obs {

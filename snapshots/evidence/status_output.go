@@ -14,11 +14,11 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A StatusOutput is what one run of a restatectl command, such as `status`, shows of the liveness
-// of the nodes.
+// A StatusOutput holds the observations of the nodes' liveness from one run of a restatectl
+// command, such as `status`.
 type StatusOutput struct {
 	Command pasted.Command
-	// Rows has at least one observation, in the order of the text.
+	// Rows lists the observations in the order of the text. It is never empty.
 	Rows []Observation
 
 	rowByNode    map[cluster.NodeID]int // index of the first row of each node
@@ -31,8 +31,9 @@ func (o *StatusOutput) Pos() text.Position { return o.Rows[0].Pos() }
 // Source returns the text that contains the output.
 func (o *StatusOutput) Source() *text.Source { return o.Rows[0].document.Source }
 
-// A StatusConflict is a set of outputs of one command that cannot be from the same moment. The
-// observations in Discarded are not among those of the capture.
+// A StatusConflict is a set of outputs of one command that must have been taken at different times,
+// because each output in Discarded contradicts Kept. The observations in Discarded are not in
+// Capture.Observations.
 type StatusConflict struct {
 	Kept      *StatusOutput
 	Discarded []*StatusOutput
@@ -41,7 +42,9 @@ type StatusConflict struct {
 // statusCommands are the commands that contact every node, or every metadata server.
 var statusCommands = []pasted.Command{pasted.Status, pasted.NodesList, pasted.MetadataServers}
 
-// addStatusRows assigns rows, the observations in table, to the output that they belong to.
+// addStatusRows adds rows, the observations from table, to c.statusOutputs. It appends them to the
+// last output if the table continues that output, and otherwise starts a new one. It ignores the
+// tables of commands that are not in statusCommands.
 func (c *Capture) addStatusRows(table *pasted.Table, rows []Observation) {
 	if len(rows) == 0 || !slices.Contains(statusCommands, table.Command) {
 		return
@@ -60,8 +63,9 @@ func (c *Capture) addStatusRows(table *pasted.Table, rows []Observation) {
 	}
 }
 
-// continuesWith reports whether table, which follows o and has the given rows, is a part of o. One
-// output lists each node once, and may then give the reasons why some did not respond.
+// continuesWith reports whether table, which follows o in the input and has the given rows, was
+// printed by the same run of the command. One run lists each node only once, and may then print a
+// table of the reasons why some nodes did not respond.
 func (o *StatusOutput) continuesWith(table *pasted.Table, rows []Observation) bool {
 	if table.Source != o.Source() {
 		return false
@@ -74,7 +78,7 @@ func (o *StatusOutput) continuesWith(table *pasted.Table, rows []Observation) bo
 
 func (o *StatusOutput) hasNodeOf(row Observation) bool { return o.rowOf(row.Target.ID) != nil }
 
-// rowOf returns the first row of node id, or nil.
+// rowOf returns the first row for the given node, or nil.
 func (o *StatusOutput) rowOf(id cluster.NodeID) *Observation {
 	if i, ok := o.rowByNode[id]; ok {
 		return &o.Rows[i]
@@ -82,9 +86,10 @@ func (o *StatusOutput) rowOf(id cluster.NodeID) *Observation {
 	return nil
 }
 
-// discardOtherMoments chooses one output of each command, and moves those that contradict it from
-// the observations to StatusConflicts. Together they would show a node that stopped in between as
-// responding intermittently.
+// discardOtherMoments handles a capture with several outputs of the same status command. It chooses
+// one output per command, removes the outputs that contradict it from c.Observations, and records
+// them in c.StatusConflicts. If all were kept, a node that stopped between two outputs would appear
+// to respond intermittently.
 func (c *Capture) discardOtherMoments() {
 	isDiscarded := make(map[rowRef]bool)
 	for _, outputs := range lists.GroupBy(c.statusOutputs, func(o *StatusOutput) pasted.Command { return o.Command }) {
@@ -118,9 +123,9 @@ func (o *StatusOutput) contradicts(other *StatusOutput) bool {
 	return false
 }
 
-// compareStatusOutputs returns a positive number if a is preferred to b. The output that the capture
-// script saved is from the moment of the other evidence. Otherwise the later one is preferred, and
-// if the order is unknown, the one that shows a node as down.
+// compareStatusOutputs returns a positive number if a is preferred to b. It prefers the output that
+// the capture script saved, which was taken together with the other evidence. Otherwise it prefers
+// the later output, or, if their order is unknown, the one in which more nodes are down.
 func (c *Capture) compareStatusOutputs(a, b *StatusOutput) int {
 	var byGeneration, byUptime, byOffset, byFailures int
 	for _, row := range a.Rows {
@@ -189,7 +194,8 @@ func failedRequestObservation(ref rowRef, id cluster.NodeID, errorText string) O
 // endedProcessPattern matches the error of a request to a process that has announced its shutdown.
 var endedProcessPattern = text.LazyRegexp(`node (N\d+):(\d+) was shut down`)
 
-// endedGeneration returns the generation of node id that errorText reports as shut down, or 0.
+// endedGeneration returns the generation of the given node that errorText reports as shut down, or
+// 0. For N2 and "node N2:3 was shut down", it returns 3.
 func endedGeneration(id cluster.NodeID, errorText string) uint32 {
 	match := endedProcessPattern().FindStringSubmatch(errorText)
 	if match == nil || match[1] != id.String() {
@@ -281,7 +287,8 @@ func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observatio
 	return parseUptimeRow(table, row, node), true
 }
 
-// parseUnreachableRow converts the row of a node whose request failed with errorText.
+// parseUnreachableRow returns the observation for a node that restatectl lists as unreachable with
+// the given error. After a TLS error, the state of the node is unknown.
 func parseUnreachableRow(id cluster.NodeID, errorText string) Observation {
 	observation := failedRequestObservation(rowRef{}, id, errorText)
 	if failure := parseTLSError(errorText, false); failure.Reason != "" {
