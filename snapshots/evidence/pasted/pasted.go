@@ -48,7 +48,7 @@ type Output struct {
 	// configuration. hasAllNodes is set if one of these tables lists every registered node.
 	nodes        map[cluster.NodeID]Node
 	nodesVersion uint64
-	nodesSource  *text.Source // of the first table that shows nodesVersion
+	nodesSource  *text.Source // contains the first table that states nodesVersion
 	hasAllNodes  bool
 }
 
@@ -81,8 +81,8 @@ func (o *Output) NodesWithLostData() (nodes []Node) {
 // HasAllNodes reports whether the tables list every registered node. The receiver may be nil.
 func (o *Output) HasAllNodes() bool { return o != nil && o.hasAllNodes }
 
-// NodesVersion returns the highest version of the nodes configuration that a table shows, and the
-// text with that table. It returns 0 and nil if no table shows a version.
+// NodesVersion returns the highest version of the nodes configuration that any table states, and
+// the source that contains that table. It returns 0 and nil if no table states a version.
 func (o *Output) NodesVersion() (uint64, *text.Source) { return o.nodesVersion, o.nodesSource }
 
 // Presence returns what the text proves about the node id. It never returns Unknown.

@@ -36,7 +36,7 @@ var signatures = []struct {
 }{
 	{Status, []string{"NODE-ID", "UPTIME"}},
 	{"", []string{"NODE", "MEMBERSHIP"}}, // printed by `restate-lint describe`
-	{"", []string{"NODE", "CLASS"}},      // likewise, in files that version 0.11 has saved
+	{"", []string{"NODE", "CLASS"}},      // printed by `describe` in restate-lint 0.11
 	{NodesList, []string{"NODE", "GEN", "NAME"}},
 	{NodesList, []string{"NODE", "UPTIME"}},
 	{LogServers, []string{"NODE", "GEN", "STORAGE-STATE"}},
