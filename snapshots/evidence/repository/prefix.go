@@ -14,17 +14,18 @@ type Destination struct {
 	// URL is worker.snapshots.destination without a trailing slash, such as "s3://bucket/prefix".
 	// It is "" if the setting is unknown, or if the workers differ in it.
 	URL string
-	// IsListedByKey is true if the listings come from the bucket, and so must show the prefix of URL.
-	// A copy on a disk can have any path.
+	// IsListedByKey is true if the listings were taken from the bucket itself, so that their paths
+	// must contain the prefix of URL. A copy on a disk can have any path.
 	IsListedByKey bool
 }
 
-// fileNamePattern matches the characters of a location that the capture script replaces with "_",
-// to name the folder of its copy.
+// fileNamePattern matches the characters that the capture script replaces with "_" when it derives
+// a folder name from the URL of a snapshot repository.
 var fileNamePattern = text.LazyRegexp(`[^A-Za-z0-9.-]`)
 
-// among returns those of the path prefixes roots that name the destination. Without an exact match,
-// it returns those that end in its prefix, as a copy of the bucket under another name does.
+// among returns those of the given path prefixes that refer to the destination. If none matches
+// exactly, it returns those that end in the destination's path within the bucket, as in a copy of
+// the bucket under another name, and isExact is false.
 func (d Destination) among(roots []string) (matches []string, isExact bool) {
 	_, location, isURL := strings.Cut(d.URL, "://")
 	if !isURL {
@@ -42,8 +43,10 @@ func (d Destination) among(roots []string) (matches []string, isExact bool) {
 	return lists.Filter(roots, func(root string) bool { return strings.HasSuffix(root, "/"+prefix) }), false
 }
 
-// selectPrefix does the selection for Finalize, and reports whether one repository is left. Listings
-// and captured files spell the same prefix differently, so it selects among each separately.
+// selectPrefix discards the listed and captured files that lie outside the cluster's repository, as
+// Finalize describes. It returns false if it cannot tell which path prefix is the right one.
+// Listings and captured files spell the same prefix differently, so it selects a prefix for each
+// separately.
 func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destination) bool {
 	listed, isExact := destination.among(slices.Collect(maps.Keys(r.roots)))
 	if destination.IsListedByKey && len(r.roots) > 0 && !isExact {
@@ -71,8 +74,8 @@ func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destin
 	return true
 }
 
-// IsElsewhere reports whether source was ignored, because it lies under another prefix than the
-// repository. The receiver may be nil.
+// IsElsewhere reports whether Finalize discarded the given file, because it lies under a different
+// path prefix than the cluster's repository. The receiver may be nil.
 func (r *Repository) IsElsewhere(source *text.Source) bool { return r != nil && r.elsewhere[source] }
 
 // Origins returns the origin of each captured file.
@@ -81,7 +84,8 @@ func (r *Repository) Origins() []*FileOrigin {
 		lists.Map(r.Stored, func(s *StoredSnapshot) *FileOrigin { return &s.FileOrigin })...)
 }
 
-// rootsOf returns the distinct path prefixes of those of origins whose paths have one.
+// rootsOf returns the distinct path prefixes of the given files, in sorted order. It skips files
+// whose paths do not follow the layout of a repository.
 func rootsOf(origins []*FileOrigin) []string {
 	origins = lists.Filter(origins, func(o *FileOrigin) bool { return o.HasPathPartition })
 	return lists.SortedUnion(lists.Map(origins, func(o *FileOrigin) string { return o.root }))

@@ -108,7 +108,8 @@ func (r *Repository) selectOwnRoots() {
 	}
 }
 
-// indexFiles sets captured and partitions, from the captured files and ownRoots.
+// indexFiles fills r.captured and r.partitions from the captured files and the listings in
+// r.ownRoots.
 func (r *Repository) indexFiles() {
 	for _, stored := range r.Stored {
 		r.captured[folderKey{stored.PathPartition, stored.Path}] = stored.HasPathPartition
