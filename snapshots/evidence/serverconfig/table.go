@@ -212,10 +212,13 @@ func similarName(name string, release cluster.Release) string {
 // the depth of its search.
 const maxMisplacedName = 200
 
-// MisplacedTable returns a table that stands under the wrong parent, and the name under which
-// release would read it: for example "invocation.default-retry-policy" and "default-retry-policy".
-// It searches the full name of a setting, and its value if that is a table. The results are empty
-// unless exactly one table of release has the same key and accepts a setting that it contains.
+// MisplacedTable detects a TOML table that was written under the wrong parent. It returns the name
+// of the table as written, and the name under which the given release would read it: for example
+// "invocation.default-retry-policy" and "default-retry-policy".
+//
+// It examines the tables in name, the full name of a setting, and those in value if that is a
+// table. The results are empty unless exactly one table of the release has the same last name
+// segment, and accepts a setting that the misplaced table contains.
 func MisplacedTable(name string, value any, release cluster.Release) (written, right string) {
 	if len(name) > maxMisplacedName {
 		return "", ""

@@ -11,8 +11,9 @@ type variable struct {
 	name, value string
 	unknown     bool
 	offset      int64
-	// partial is set if value has a reference that is never expanded, which spoils it whatever the
-	// other references expand to. It is value with "…" in place of those others.
+	// partial is "" unless value contains a reference that is never expanded, which makes the value
+	// wrong whatever its other references expand to. partial is then a copy of value with "…" in place
+	// of those other references.
 	partial string
 }
 
