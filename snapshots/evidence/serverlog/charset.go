@@ -22,7 +22,7 @@ func newCharset(characters string) *charset {
 	return set
 }
 
-// trimLeft returns text without its leading characters that are in set.
+// trimLeft returns text with all leading characters that are in the given set removed.
 func trimLeft[T string | []byte](text T, set *charset) T {
 	for i := range len(text) {
 		if !set[text[i]] {

@@ -137,16 +137,18 @@ func nextFounding(foundedAt map[cluster.Fingerprint]Time, after Time) (next *Joi
 	return next
 }
 
-// clusterChanges returns the first of joins, and each later one whose cluster differs from that of
-// the join before it. It reorders and overwrites joins.
+// clusterChanges sorts the given joins by time, and returns the first join and each later one whose
+// cluster differs from that of the join before it. Of more than maxClusterChanges results, it keeps
+// the latest. The result reuses the memory of the argument.
 func clusterChanges(joins []Join) []Join {
 	slices.SortStableFunc(joins, func(a, b Join) int { return cmp.Compare(a.Time, b.Time) })
 	joins = slices.CompactFunc(joins, func(a, b Join) bool { return a.Fingerprint == b.Fingerprint })
 	return joins[max(0, len(joins)-maxClusterChanges):]
 }
 
-// splitAt returns a part of l for each of changes during which l has lines. Lines that precede all
-// changes belong to the first part. The first change is the zero value if its cluster is unknown.
+// splitAt splits l at the times of the given cluster changes. It returns one part for each period
+// in which l has lines, with the fingerprint of that period's cluster. Lines that precede all
+// changes belong to the first part.
 func (l *Log) splitAt(changes []Join) (parts []*Log) {
 	if len(changes) == 1 {
 		whole := *l
@@ -168,8 +170,8 @@ func (l *Log) splitAt(changes []Join) (parts []*Log) {
 			part.FirstTime, part.LastTime = lines[0], lines[len(lines)-1]
 			part.Messages = lists.Filter(l.Messages, func(m Message) bool { return from <= m.Time && m.Time < until })
 			part.ownNodeID = part.nodeIDAt(until)
-			// The levels of single lines are not known any more. A part keeps what the counts show of
-			// the file: whether it has warnings, and whether it has anything else.
+			// The levels of individual lines are no longer known, so the counts of a part are estimates.
+			// They preserve whether the file has warnings, and whether it has other lines.
 			part.Warnings = min(l.Warnings, len(lines))
 			part.Lines = part.Warnings + min(l.Lines-l.Warnings, len(lines))
 			parts = append(parts, &part)

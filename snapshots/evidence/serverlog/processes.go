@@ -9,8 +9,8 @@ import (
 )
 
 // findProcesses sorts the messages by time, splits the log into processes, and assigns each message
-// to its process. A process begins with its start or, if the log lacks that, with the first line
-// that its predecessor cannot have written.
+// to its process. A process begins with its ServerStarting message. If the log lacks that message,
+// the process begins with the first line that the previous process cannot have written.
 func (l *Log) findProcesses() {
 	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.Time, b.Time) })
 	slices.Sort(l.lineTimes)
@@ -33,7 +33,7 @@ func (l *Log) findProcesses() {
 	tracker.current.LastTime = lastLine
 	l.Processes = append(l.Processes, blocked...)
 	slices.SortStableFunc(l.Processes, func(a, b *Process) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
-	l.lineTimes = nil // the processes have their last lines now
+	l.lineTimes = nil // no longer needed, because each process has its LastTime
 	l.measureReconfigurations()
 	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
 		// a starting node logs itself as dead
@@ -49,7 +49,8 @@ func (l *Log) findProcesses() {
 	l.assignNodeID(l.ownNodeID)
 }
 
-// FirstRun returns the first process of a merged log that was not blocked, or nil if all were.
+// FirstRun returns the first process of a merged log that was not blocked by another process (see
+// Process.IsBlocked), or nil if all were.
 func (l *Log) FirstRun() *Process {
 	return lists.FindFirst(l.Processes, func(p *Process) bool { return !p.IsBlocked })
 }
@@ -66,22 +67,24 @@ func (l *Log) lastWriter() *Process {
 }
 
 const (
-	// maxPreamble is how long before the message about its start a process may write its first
-	// line.
+	// maxPreamble is the longest time from the first line of a process to its ServerStarting message.
 	maxPreamble = 2 * Second
-	// maxEpilogue is how long after the message about its exit a process may write its last line.
+	// maxEpilogue is the longest time from the message that announces the exit of a process to its
+	// last line.
 	maxEpilogue = 3 * Second
 	// maxBindDelay is how long after joining the cluster a process may still open a port.
 	maxBindDelay = 5 * Second
-	// MaxWindDown is how long after the beginning of its shutdown a process may still take up work
-	// on a partition.
+	// MaxWindDown is how long after the beginning of its shutdown a process may still log messages for
+	// which Kind.IsPartitionWork is true.
 	MaxWindDown = 15 * Second
 )
 
-// findBlockedStarts returns the processes for which IsBlocked holds, in order, and assigns their
-// messages to them. Restate 1.7.12 does not log the start of a process whose port is in use.
+// findBlockedStarts returns, in order of time, the processes that failed to start because another
+// process held their port or data directory, and assigns their messages to them. Such a process may
+// consist only of its fatal error, because Restate 1.7.12 does not log the start of a process whose
+// port is in use.
 func (l *Log) findBlockedStarts() (blocked []*Process) {
-	var startup []*Message // of the process that has started, and has neither joined nor failed
+	var startup []*Message // messages of a process that has started, but not yet joined or failed
 	var joinedAt Time
 	for i := range l.Messages {
 		switch message := &l.Messages[i]; message.Kind {
@@ -103,7 +106,8 @@ func (l *Log) findBlockedStarts() (blocked []*Process) {
 	return blocked
 }
 
-// newBlockedProcess returns the blocked process that wrote messages, and assigns them to it.
+// newBlockedProcess creates a Process with IsBlocked set, and makes it the writer of the given
+// messages.
 func newBlockedProcess(messages []*Message) *Process {
 	first, last := messages[0], messages[len(messages)-1]
 	p := new(Process)
@@ -120,8 +124,9 @@ func newBlockedProcess(messages []*Message) *Process {
 
 func (m *Message) isOfBlockedStart() bool { return m.Process != nil && m.Process.IsBlocked }
 
-// dropLinesOf removes from lineTimes the lines that the sorted blocked processes may have written.
-// It returns the times of the first and the last remaining line, or zeros if none remains.
+// dropLinesOf removes from l.lineTimes the lines that the given blocked processes may have written.
+// The processes must be sorted by time. It returns the times of the first and the last remaining
+// line, or zeros if none remains.
 func (l *Log) dropLinesOf(blocked []*Process) (first, last Time) {
 	if len(blocked) == 0 {
 		return l.FirstTime, l.LastTime
@@ -148,8 +153,8 @@ func (l *Log) dropLinesOf(blocked []*Process) (first, last Time) {
 type processTracker struct {
 	log     *Log
 	current *Process
-	// exitingSince is when current first logged a shutdown or a fatal error, or 0. exitedAt is the
-	// time of the message that set its HasExited.
+	// exitingSince is when the current process first logged a shutdown or a fatal error, or 0.
+	// exitedAt is the time of the message that set current.HasExited.
 	exitingSince, exitedAt Time
 	// memberIDs holds the node id that the metadata server of each process logged.
 	memberIDs map[*Process]cluster.NodeID
@@ -191,8 +196,12 @@ func (t *processTracker) apply(message *Message) {
 	message.Process = t.current
 }
 
-// splitBefore begins a process whose start the log lacks, if the current one cannot have written
-// message or a line before it.
+// splitBefore detects a restart whose ServerStarting message is missing from the log. It begins a
+// new process if the current one cannot have written the given message, or a line before it.
+//
+// That is so for a line at least maxEpilogue after the exit of the current process. It is also so
+// for a message about work on a partition (see Kind.IsPartitionWork) that follows the exit, or
+// comes more than MaxWindDown after the process began to exit.
 func (t *processTracker) splitBefore(message *Message) {
 	if message.Kind == ServerStarting {
 		t.splitAfterExit(message.Time - maxPreamble)
@@ -206,8 +215,9 @@ func (t *processTracker) splitBefore(message *Message) {
 	}
 }
 
-// splitAfterExit begins a process with the first line after the exit of the current one, if there
-// is such a line up to the time until.
+// splitAfterExit begins a new process if the current process has exited, and the log has a line at
+// least maxEpilogue after the exit, but not later than the given time. The new process begins with
+// the first such line.
 func (t *processTracker) splitAfterExit(until Time) {
 	if !t.current.HasExited {
 		return

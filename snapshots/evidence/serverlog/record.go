@@ -50,8 +50,9 @@ func (r record) valueAfter(part string) string {
 	return ""
 }
 
-// errorAfter is like valueAfter, for a text that will be quoted. If maxValueBytes cuts the text, its
-// last word is dropped, because that may be the beginning of a key.
+// errorAfter returns the text that follows part in the record, as valueAfter does, for use in a
+// quote. If the text had to be truncated to maxValueBytes, its last word is dropped, because that
+// may be the beginning of a secret key.
 func (r record) errorAfter(part string) string {
 	value := r.valueAfter(part)
 	if strings.HasSuffix(string(r), value) {
@@ -84,7 +85,7 @@ func (r record) decode(pattern *messagePattern, message Message, emit func(Messa
 	message.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
 	// an empty list means that the writer does not know the nodes yet
 	isComplete := pattern.nodes == "" || message.Nodes != nil
-	if message.Kind == PeerStopping { // without its peer, it would pass for the writer's own shutdown
+	if message.Kind == PeerStopping { // without a peer, it looks like the writer's own shutdown
 		isComplete = message.Peer.ID != 0
 	}
 	if message.Kind.hasPartitionID() || message.Kind.hasLogID() {
@@ -213,8 +214,8 @@ func (r record) decodeCause(message *Message) {
 	}
 }
 
-// quoteFailure returns the masked cause of a failure. r is the whole record of a ProcessorFailed, or
-// only the error of a SnapshotFailed.
+// quoteFailure returns the cause of a failure for Message.Quote, with secrets masked. For the kind
+// ProcessorFailed, r is the whole record. For SnapshotFailed, r is only the text of the error.
 func (r record) quoteFailure(kind Kind) string {
 	if kind == SnapshotFailed {
 		return quoteError(string(r), string(r))

@@ -16,8 +16,9 @@ func (k Kind) isPartOfRetry() bool {
 	return k == ProcessorStarted || k == ProcessorStopped || k == ProcessorFailed
 }
 
-// changesRunningNodes reports whether m shows that its writer started, was paused or began to exit,
-// or that a peer which had been alive is gone. An outage may begin at such a message.
+// changesRunningNodes reports whether m shows that the set of running nodes changed: its writer
+// started, was paused or began to exit, or a peer that had been alive is gone. An outage may begin
+// at such a message.
 func (m *Message) changesRunningNodes() bool {
 	switch m.Kind {
 	case ServerStarting, JoinedCluster, ProcessPaused, ShuttingDown, FatalError, PeerLeft:
@@ -26,8 +27,9 @@ func (m *Message) changesRunningNodes() bool {
 	return m.Kind == PeerDead && m.Number == 0
 }
 
-// collapseRetries frees the room that the messages of retrying replicas take, so that they do not
-// displace the beginning of their outage. It also sorts the messages by time.
+// collapseRetries merges the repeated messages of replicas that keep failing and restarting.
+// Otherwise these messages would exhaust the limit of DropOldMessages, and the beginning of the
+// outage would be dropped. It also sorts the messages by time.
 //
 // Each series of equal starts, stops or failures of a replica becomes two messages. The first
 // represents all repetitions but the last, with their number in Count. The last remains as it is,

@@ -29,7 +29,8 @@ type Log struct {
 	// Time and the Fingerprint are set.
 	Precedes *Join
 	// Lines counts the parsed messages, known or not. Warnings counts those at level WARN or ERROR.
-	// Both are lower bounds if [Append] has joined copies that each have lines of their own.
+	// Both are lower bounds if [Append] has joined copies that each contain lines that the other
+	// lacks.
 	Lines, Warnings int
 	// FirstTime and LastTime are the timestamps of the earliest and the latest message.
 	FirstTime, LastTime Time
@@ -42,7 +43,8 @@ type Log struct {
 	// were too many, those before DroppedBefore were discarded; otherwise DroppedBefore is 0.
 	Messages      []Message
 	DroppedBefore Time
-	// PeriodicDroppedBefore is like DroppedBefore, for the messages whose kind IsPeriodic.
+	// PeriodicDroppedBefore is the time before which periodic messages (see [Kind.IsPeriodic]) were
+	// discarded because there were too many of them, or 0.
 	PeriodicDroppedBefore Time
 	// ClockLead is how far the server's clock was ahead of its peers. [Merge] has subtracted it
 	// from all timestamps.
@@ -54,9 +56,10 @@ type Log struct {
 	// the node id that the server last logged as its own; 0 if none
 	ownNodeID      cluster.NodeID
 	lastRepeatable map[repetitionKey]int // index in Messages of the latest message with each key
-	// lineTimes has the sorted timestamps of the lines, known or not. Of a file with more than
-	// maxLineTimes lines, it has at least those of Messages, and the last line before each start.
-	// It also has the first line of each further second, up to maxSampledSeconds.
+	// lineTimes holds the sorted timestamps of the lines, whether or not their messages are known.
+	// After the first maxLineTimes lines of a file, it keeps only a selection: the timestamps of
+	// Messages, the last line before each server start, and the first line of each second, for up to
+	// maxSampledSeconds seconds.
 	lineTimes       []Time
 	hasMicroseconds bool     // the timestamps are as precise as Restate wrote them
 	isConcatenated  bool     // the file has further logs with the same labels
@@ -89,10 +92,13 @@ func (l *Log) IsStderrOnly() bool { return l.Warnings == l.Lines }
 // produces a few hundred.
 const maxMessages = 25_000
 
-// DropOldMessages bounds memory use. If logs hold 50,000 messages or more in total, it first
-// collapses the retries of failing replicas. If as many messages remain, it keeps the newest 25,000,
-// and the last earlier start and node id of each log. Periodic messages have the same limit of their
-// own, so that they never displace an incident. Call it before [Merge].
+// DropOldMessages bounds the memory that the given logs use. Call it before [Merge].
+//
+// If the logs hold 50,000 messages or more in total, it first collapses the retries of failing
+// replicas. If 50,000 or more still remain, it keeps only the newest 25,000, plus the last earlier
+// ServerStarting and JoinedCluster message of each log. Periodic messages (see [Kind.IsPeriodic])
+// are counted separately, with the same limit, so that they never displace the messages of an
+// incident.
 func DropOldMessages(logs []*Log) {
 	periodic, others := messageTimes(logs)
 	if len(others) >= 2*maxMessages {
@@ -124,8 +130,9 @@ func messageTimes(logs []*Log) (periodic, others []Time) {
 	return periodic, others
 }
 
-// oldestKept returns the time from which messages with the given times are kept, or 0 if all are.
-// It may reorder times.
+// oldestKept takes the times of all messages, and returns the time before which messages must be
+// dropped to keep at most maxMessages. It returns 0 if there are fewer than twice that many. It may
+// reorder the slice.
 func oldestKept(times []Time) Time {
 	if len(times) < 2*maxMessages {
 		return 0
@@ -134,8 +141,9 @@ func oldestKept(times []Time) Time {
 	return times[len(times)-maxMessages] + 1
 }
 
-// dropMessagesBefore discards the messages before since, except for the last start and node id, and
-// the periodic messages before periodicSince.
+// dropMessagesBefore discards the messages that are older than the time since, and the periodic
+// messages that are older than periodicSince. It keeps the last earlier ServerStarting and
+// JoinedCluster messages, which identify the process.
 func (l *Log) dropMessagesBefore(since, periodicSince Time) {
 	last := make(map[Kind]Time)
 	for i := range l.Messages {
@@ -179,7 +187,8 @@ type Process struct {
 	// HasStart is true if the log contains the start of the process.
 	HasStart bool
 	// HasExited is true if the log shows the end of the process: a complete shutdown, or a failed
-	// start. Otherwise the process may have run on after LastTime, because a calm server is silent.
+	// start. Otherwise the process may have kept running after LastTime, because a server without
+	// incidents may log nothing.
 	HasExited bool
 	// IsBlocked is true if the process failed to start because another one held its port or its
 	// data directory. It never acted as the node, and may overlap in time with the process that
@@ -189,8 +198,8 @@ type Process struct {
 	// and ListenAddress those of its node port, unless that is a wildcard address. Either may be empty.
 	AdvertisedAddress, ListenAddress string
 
-	// members are those of the metadata store, if the process is one of them and is not known to
-	// have had a quorum.
+	// members lists the members of the metadata store, if the process is one of them and is not known
+	// to have had a quorum.
 	members []cluster.NodeID
 	// all roles were started at some time; the process is still trying to join a cluster
 	rolesStarted, joining bool
@@ -251,10 +260,10 @@ type Message struct {
 	// may be empty.
 	Reason  Reason
 	Subject string
-	// Quote is the cause of a failure in the server's own words: about 200 printable characters at
-	// most, in which "…" replaces URLs, credentials, quoted values and the middle of a long text. It
-	// is empty if the message states no cause. For a ProcessorFailed or a SnapshotFailed, rely on it
-	// only in the results of [UnresolvedErrors].
+	// Quote is the cause of a failure in the server's own words. It has at most about 200 printable
+	// characters, and "…" replaces URLs, credentials, quoted values and the middle of a long text. It
+	// is empty if the message states no cause. For a ProcessorFailed or a SnapshotFailed, it is
+	// computed lazily, and is reliably set only in the results of [UnresolvedErrors].
 	Quote string
 
 	// rawError is the unmasked text of a ProcessorFailed or a SnapshotFailed, or the zero value.
