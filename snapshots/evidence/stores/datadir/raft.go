@@ -157,8 +157,8 @@ func voterReplicas(replicas []*replica, voters []uint64) []*replica {
 	return known[:min(len(known), len(voters))]
 }
 
-// hasEntry reports whether r has the same entry at index as source, or a snapshot that includes
-// index.
+// hasEntry reports whether the Raft log of r contains the same entry as that of source at the given
+// index. It is also true if the Raft snapshot of r covers that index.
 func (r *replica) hasEntry(source *replica, index uint64) bool {
 	if r == source || index <= r.Snapshot.Index {
 		return true
