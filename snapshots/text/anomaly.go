@@ -32,7 +32,8 @@ type Anomaly struct {
 	Value string
 	// Expected describes a valid value, such as "an array".
 	Expected string
-	// MissingKey is the key of an InvalidValue that is absent from its object, and otherwise "".
+	// MissingKey is the name of the missing field if the anomaly is an InvalidValue for a field that
+	// is absent from its object. Otherwise it is "".
 	MissingKey string
 }
 

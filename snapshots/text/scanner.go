@@ -54,8 +54,9 @@ var syntaxPhrases = strings.NewReplacer(
 
 const wantFieldName = "a field name in double quotes"
 
-// FindSyntaxError returns the first error in raw, a value at the given byte offset of its source
-// that Parse has rejected. That is a *SyntaxError, or ErrNotJSON if the place is unknown.
+// FindSyntaxError returns the first syntax error in raw, a JSON value that Parse has rejected.
+// offset is the byte offset of raw in its source. The result is a *SyntaxError, or ErrNotJSON if
+// the position of the error cannot be determined.
 func FindSyntaxError(raw []byte, offset int64) error {
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(raw, new(json.RawMessage))); ok {
 		at := max(syntax.Offset-1, 0) // the offset counts the offending byte

@@ -38,8 +38,8 @@ func FromBytes(name string, content []byte) *Source {
 	return &Source{Name: Untrusted(name), Size: int64(len(content)), content: content}
 }
 
-// IsFile reports whether the source is a file, or was extracted from the text of one. A value that
-// was decoded from a store is not, so no editor can open its positions.
+// IsFile reports whether the source is a file, or was extracted from the text of a file. It is
+// false for a value that was decoded from a copy of a store, whose positions an editor cannot open.
 func (s *Source) IsFile() bool { return s.Original().fsys != nil }
 
 // Open returns a reader of the source that starts at the given byte offset. The caller must close

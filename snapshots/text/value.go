@@ -265,8 +265,9 @@ func (v Value) EmbeddedObject() *Object {
 	return o
 }
 
-// EmbeddedSyntaxError describes the first syntax error of the JSON object in the string v, and
-// returns its position in the source. problem is "" if v does not begin like an object, or is valid.
+// EmbeddedSyntaxError returns the source position and a description of the first syntax error in
+// the JSON object that the string v contains. problem is "" if the string is valid JSON, or does
+// not begin with "{".
 func (v Value) EmbeddedSyntaxError() (pos Position, problem string) {
 	syntax, ok := errors.AsType[*SyntaxError](FindSyntaxError([]byte(v.Str), 0))
 	if !ok || !strings.HasPrefix(v.Str, "{") {
