@@ -15,9 +15,10 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// addUngatedRestart allows a restart that the plan needs in spite of the refusal, or says what to
-// wait for. It cites no step by its number, because the operator follows the plan of an earlier
-// capture.
+// addUngatedRestart adds the advice for result.Ungated, a restart that the repair needs even though
+// the answer refuses it. The advice either allows the restart and explains how to do it, or says
+// what to wait for. It never refers to a step by its number, because the operator is following the
+// plan of an earlier capture, whose numbers may differ.
 func addUngatedRestart(p *page.Page, result *WhatIf) {
 	restart := result.Ungated
 	node := nameServers(result.Before, result.AssumedDown...)
@@ -62,7 +63,8 @@ func addBullets(p *page.Page, sentences ...string) {
 	}
 }
 
-// nameSteps returns what steps achieve, in lower case and separated by semicolons.
+// nameSteps returns the titles of the given steps for use within a sentence: each begins with a
+// lowercase letter, and they are separated by semicolons.
 func nameSteps(steps []actions.Step) string {
 	titles := lists.Map(steps, func(step actions.Step) string {
 		isPartOfRound := step.Action == actions.ConfigureSnapshots && len(step.Args.Nodes) > 0
@@ -72,7 +74,8 @@ func nameSteps(steps []actions.Step) string {
 	return wording.Join(slices.Compact(titles), "; ")
 }
 
-// describePermission returns the sentences that allow restart.
+// describePermission returns the sentences that tell the operator that the given restart is allowed
+// as an exception.
 func describePermission(restart *diagnosis.UngatedRestart) string {
 	text := "Exception: the repair needs this restart. Only for the change below, "
 	if restart.IsConditional() {
@@ -82,8 +85,8 @@ func describePermission(restart *diagnosis.UngatedRestart) string {
 	return text + "restart without this gate. No other node or replica has to recover first."
 }
 
-// describeRestart returns the instructions from the stop of node to its start, with the change that
-// the restart is for.
+// describeRestart returns the instructions for stopping the node, making the change that the
+// restart is for, if any, and starting the node again. node is the name to print.
 func describeRestart(node string, restart *diagnosis.UngatedRestart) []string {
 	stop, start := "Stop "+node+" cleanly", "start it on the same disk."
 	switch {
@@ -96,8 +99,9 @@ func describeRestart(node string, restart *diagnosis.UngatedRestart) []string {
 	return []string{"The change: " + restart.Step.Do.String(), stop + ", make that change, and " + start}
 }
 
-// describeBranch returns a space and the condition under which the step of restart applies, or "" if
-// the step is in no branch of the plan.
+// describeBranch returns a sentence, with a leading space, that states the condition under which
+// restart.Step applies. It returns "" unless the step belongs to one of the plan's alternative
+// branches, such as the branch for a lost disk.
 func describeBranch(restart *diagnosis.UngatedRestart) string {
 	if restart.Step.Branch == "" {
 		return ""
@@ -105,8 +109,10 @@ func describeBranch(restart *diagnosis.UngatedRestart) string {
 	return " This applies only " + wording.Uncapitalize(restart.Step.When.String()) + "."
 }
 
-// describeWaits returns an instruction for each thing that has to precede restart. While a node is
-// awaited, it omits the rest, which may only follow from that: the steps may even give the node up.
+// describeWaits returns an instruction for each thing that the operator must do or wait for before
+// the given restart. If a node is not alive or may be in a crash loop, it returns only the
+// instruction to wait for that node. The other obstacles may be mere consequences of the node's
+// absence, and the pending steps may even give the node up.
 func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (waits []string) {
 	for _, ground := range []health.Ground{health.GroundNodesNotAlive, health.Ground(health.CrashLoop)} {
 		if i := slices.IndexFunc(restart.Obstacles, func(r health.Reason) bool { return r.Ground == ground }); i >= 0 {
@@ -133,7 +139,9 @@ func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (wa
 	return waits
 }
 
-// describeObstacle returns what to do about reason, or else the sentence that the gate has for it.
+// describeObstacle tells the operator what to do about the given reason for refusing a restart. If
+// it has no advice for that kind of reason, it returns the text of the reason's first cause, or
+// else a general sentence.
 func describeObstacle(status *health.Status, reason health.Reason) string {
 	nodes, count := nameServers(status, reason.Nodes...), len(reason.Nodes)
 	switch reason.Ground {
@@ -166,7 +174,9 @@ func describeObstacle(status *health.Status, reason health.Reason) string {
 // maxStalledReplicas is the number of replicas that describeStalled lists one by one.
 const maxStalledReplicas = 6
 
-// describeStalled returns a line for each replica, which changes if the replica advances.
+// describeStalled returns a line with the last applied LSN of each replica. The operator compares
+// these lines between two captures to see whether a replica advances. Replicas beyond the first
+// maxStalledReplicas share one line.
 func describeStalled(status *health.Status, replicas []health.Replica) (lines []string) {
 	for i, replica := range replicas {
 		if i == maxStalledReplicas {
@@ -182,7 +192,8 @@ func describeStalled(status *health.Status, replicas []health.Replica) (lines []
 	return lines
 }
 
-// summarizeStalled returns one line for all replicas, which changes if any of them advances.
+// summarizeStalled returns one line for all the given replicas. The line contains the sum of their
+// last applied LSNs, so it changes if any replica advances.
 func summarizeStalled(status *health.Status, replicas []health.Replica) string {
 	var sum cluster.LSN
 	for _, replica := range replicas {
@@ -193,8 +204,8 @@ func summarizeStalled(status *health.Status, replicas []health.Replica) string {
 		wording.NounWithIDs("partition", about.Partitions), wording.JoinOr(about.Nodes), sum)
 }
 
-// describePrice returns the sentences about the downtime that no wait avoids, or "" if there is
-// none.
+// describePrice returns the sentences that describe the downtime which the restart would or may
+// cause, and which waiting cannot avoid. It returns "" if there is no such downtime.
 func describePrice(restart *diagnosis.UngatedRestart) string {
 	var sentences []string
 	switch restart.Price.Outage {

@@ -42,9 +42,11 @@ const (
 type RemovalReport struct {
 	analyze.Header
 	Status *health.Status `json:"-"`
-	// Current is the verdict on Status. It includes the findings if a restart is forbidden.
+	// Current is the verdict on Status. If a restart is forbidden, it is the full verdict of the check
+	// command, which also takes the findings into account.
 	Current diagnosis.Verdict `json:"-"`
-	// Prohibitions are those that forbid the change.
+	// Prohibitions are the reasons not to restart or change the selected nodes, which therefore forbid
+	// their removal too. For a manifest, they include the prohibitions for all nodes.
 	Prohibitions health.Prohibitions `json:"-"`
 	// Manifest is nil unless a manifest selected the nodes.
 	Manifest *ManifestMatch `json:"manifest,omitempty"`
@@ -102,8 +104,9 @@ func NewRemovalReport(
 	return checker.evaluateRemovals(version, ids), nil
 }
 
-// configuredOrNeededNodes returns, in ascending order, the entries of the nodes configuration and
-// the nodes without an entry that are still in use.
+// configuredOrNeededNodes returns the nodes that a report on all nodes covers, in ascending order.
+// These are the nodes that have an entry in the nodes configuration, including removed nodes, and
+// the nodes that have no entry but are still in use (see noderefs.NodeRefs.IsInUse).
 func configuredOrNeededNodes(capture *evidence.Capture) []cluster.NodeID {
 	unknown := noderefs.Find(capture.Snapshot, func(id cluster.NodeID) bool {
 		return capture.Nodes.Get(id) == nil && capture.Nodes.Class(id).IsAbsent()
@@ -213,8 +216,10 @@ func (r *removalChecker) recordPossibleVoters(ids []cluster.NodeID) {
 	}
 }
 
-// recordSharedAddresses leaves the removal of the nodes ids undecided if the other nodes cannot all be
-// up. A node at a shared address may leave if the cluster works whichever of those nodes is down.
+// recordSharedAddresses marks the removal of the given nodes as undecided if several registered
+// nodes have the same address, and the capture does not show which of them are up. They cannot all
+// be reachable. The removal is still decided if each of the given nodes shares its address, and the
+// cluster would work even with all such nodes down.
 func (r *removalChecker) recordSharedAddresses(ids []cluster.NodeID) {
 	sharers := r.status.AddressSharers
 	if len(sharers) == 0 {
@@ -227,8 +232,9 @@ func (r *removalChecker) recordSharedAddresses(ids []cluster.NodeID) {
 	}
 }
 
-// recordNeededDeadNodes leaves the removal undecided if, without all of the nodes ids, the cluster
-// relies on a node that is dead in the newest view of the capture.
+// recordNeededDeadNodes marks the removal of the given nodes as undecided if the remaining cluster
+// may need a node that was dead or shutting down at the end of the capture. It records that reason
+// at most once.
 func (r *removalChecker) recordNeededDeadNodes(ids ...cluster.NodeID) {
 	if len(ids) == 0 || r.needsDeadNodes {
 		return
@@ -270,7 +276,8 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	return removal
 }
 
-// hasUnreadEntry reports whether the node id has an entry that does not show its class.
+// hasUnreadEntry reports whether the nodes configuration has an entry for the given node, but the
+// entry could not be read well enough to tell whether the node is registered or removed.
 func (r *removalChecker) hasUnreadEntry(id cluster.NodeID) bool {
 	class := r.capture.Nodes.Class(id)
 	return r.capture.Nodes.Get(id) != nil && class != cluster.Registered && !class.IsAbsent()

@@ -56,7 +56,9 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	return health.Yes, "nothing depends on " + nameServers(r.Status, safe...) + "." + r.describeAbsent()
 }
 
-// describeLostWrites returns a clause for prohibitions whose worst obstacle is health.UnsafeStart.
+// describeLostWrites returns a clause that says whether it is a start or a stop of a node that can
+// lose acknowledged writes. The caller must have checked that prohibitions.Worst is
+// health.UnsafeStart.
 func describeLostWrites(prohibitions health.Prohibitions) string {
 	if prohibitions.Has(health.StartUnsafe) || !prohibitions.Has(health.SequencerNeeded) {
 		return "a start can lose acknowledged writes"

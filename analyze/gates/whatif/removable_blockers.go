@@ -59,8 +59,9 @@ type Blocker struct {
 	Count      int                   `json:"count,omitempty"`
 	Loglets    []cluster.LogletID    `json:"loglets,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Nodes are the other nodes that must change first: those that need another metadata address,
-	// or that have a needed role and are not running.
+	// Nodes are the other nodes on which the operator must act first. For BlockedByMetadataAddress,
+	// they need the address of another metadata server. For BlockedByLastOfRole, they have the needed
+	// role but are not running.
 	Nodes []cluster.NodeID `json:"nodes,omitempty"`
 }
 
@@ -76,8 +77,8 @@ type removalChecker struct {
 	references *noderefs.Index
 	data       partitionData
 	addresses  map[cluster.NodeID]sim.MetadataAddresses
-	// removed are selected for removal. leavingServers also has the nodes that lose the
-	// metadata-server role.
+	// removed lists the nodes that are selected for removal. leavingServers lists the same nodes, and
+	// also the nodes that stay but lose the metadata-server role.
 	removed, leavingServers []cluster.NodeID
 	// the remaining nodes are known, and few enough, to simulate a removal
 	canSimulate bool
@@ -165,8 +166,9 @@ func (r *removalChecker) collectBlockers(id cluster.NodeID) blockerSummaries {
 		blockers.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "the node is pinned as the leader of")
 	}
 	blockers.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "the node is the frozen leader of")
-	// Trimmed segments hold no needed data, but restatectl refuses to remove a node in their
-	// nodesets, and a restart can hide their trim points.
+	// Trimmed segments hold no needed data, but they block the removal for two reasons. restatectl
+	// refuses to remove a node that their nodesets list. And after a restart, the log servers may no
+	// longer report that the segments are trimmed.
 	blockers.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Filter(noderefs.Trimmed),
 		"until the next trim, the node is in the nodeset of", "trimmed segment")
 	if !registered {
@@ -184,8 +186,10 @@ func (r *removalChecker) collectBlockers(id cluster.NodeID) blockerSummaries {
 	return blockers
 }
 
-// addPossibleOutage blocks a removal that nothing else blocks if it causes an outage in only some
-// scenarios, as when the only other ingress is unresponsive, and may or may not be running.
+// addPossibleOutage adds a blocker if removing the given nodes causes an outage in some, but not
+// all, of the scenarios that fit the capture. For example, the only other ingress node may be
+// unresponsive, so that it may or may not be running. It does nothing if the removal is already
+// blocked or undecided.
 func (r *removalChecker) addPossibleOutage(blockers *blockerSummaries, ids ...cluster.NodeID) {
 	if len(*blockers) == 0 && r.canSimulate && len(r.undecided) == 0 {
 		loss := r.status.LossWithout(&r.budget, ids...)
@@ -211,7 +215,8 @@ func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (blockers 
 	}
 	roles := r.rolesLostWith(leaving)
 	blockers.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))
-	// The loss of the last ingress is an outage at once, which the simulation finds.
+	// Only the admin role needs this check. The loss of the last running ingress node causes an outage
+	// at once, which the simulation finds.
 	r.addLastRunningBlocker(&blockers, cluster.RoleAdmin, leaving)
 	logServers, workers := remedies.RemovalShortages(r.status, leaving...)
 	if logServers != nil && r.anyNodeMatches(leaving, isLogServer) {
@@ -378,7 +383,9 @@ func (r *removalChecker) describeRisk(risk *RemainingRisk, budget *sim.Budget) s
 	if warning == "" {
 		return ""
 	}
-	if r.status.Has(health.CannotReplay) { // the replicas of a node that joins now would never catch up
+	// Do not suggest adding a node, because the replicas on a node that joins now would never catch
+	// up.
+	if r.status.Has(health.CannotReplay) {
 		return warning
 	}
 	return warning + " Consider adding a node first."
@@ -403,7 +410,8 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	}
 	all, registered := nodesOf(removals)
 	blockers := r.jointBlockers(registered)
-	// Only drained nodes stop together, so their joint loss counts once nothing else is in the way.
+	// The nodes stop together only after all of them are drained. So simulate their joint loss only if
+	// there is no other blocker.
 	isUnblocked := func(removal *NodeRemoval) bool { return len(removal.Blockers) == 0 }
 	if len(blockers) == 0 && r.canSimulate && lists.All(removals, isUnblocked) {
 		loss := r.status.LossWithout(&r.budget, registered...)

@@ -50,7 +50,8 @@ func (r *removalChecker) addDataBlockers(blockers *blockerSummaries, node *snaps
 		"a replica on another node"+lag+" has not caught up yet for")
 }
 
-// awaitedReplicas summarizes the replicas for which the drain of the node leaving has to wait.
+// awaitedReplicas returns a summary of the replicas on other nodes that must catch up before the
+// leaving node can be drained.
 func (r *removalChecker) awaitedReplicas(leaving cluster.NodeID) health.Condition {
 	return health.AboutReplicas(health.SparesBehind, r.status.AwaitedSpares(health.Drain, leaving))
 }

@@ -15,14 +15,17 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file has the blockers that only a change of another node resolves.
+// This file finds the blockers of a removal that the operator resolves on another node, by starting
+// that node or by changing its metadata addresses.
 
-// statelessRoles are needed although no metadata references their nodes. Measured with Restate
-// 1.8.1: without a running admin node, partitions stayed available only until a worker restarted.
+// statelessRoles are the roles that a cluster needs, although no nodeset or replica set references
+// the nodes that have them. Measured with Restate 1.8.1: without a running admin node, partitions
+// stayed available only until a worker restarted.
 var statelessRoles = []cluster.Role{cluster.RoleAdmin, cluster.RoleHTTPIngress}
 
-// addLastRunningBlocker adds a blocker if one of the nodes leaving runs with role, and other nodes
-// have that role, but none of them is running.
+// addLastRunningBlocker adds a blocker if the leaving nodes include the last running node with the
+// given role, while other registered nodes have that role but are not running. The operator then
+// has to bring one of those other nodes back first.
 func (r *removalChecker) addLastRunningBlocker(
 	blockers *blockerSummaries, role cluster.Role, leaving diagnosis.NodeList,
 ) {
@@ -37,24 +40,27 @@ func (r *removalChecker) addLastRunningBlocker(
 	}
 }
 
-// awaitsOtherNodes reports whether blocker ends once another node with the same role runs again.
+// awaitsOtherNodes reports whether the blocker comes from addLastRunningBlocker. Such a blocker is
+// resolved by starting an existing node with the same role, and not by adding a node.
 func awaitsOtherNodes(blocker Blocker) bool {
 	return blocker.Kind == BlockedByLastOfRole && len(blocker.Nodes) > 0
 }
 
-// selectLeaving records that the nodes removed leave together, while the nodes demoted lose the
-// metadata-server role. Without it, each node is assumed to leave alone.
+// selectLeaving records which nodes change together: removed lists the nodes that leave the
+// cluster, and demoted the nodes that stay but lose the metadata-server role. If selectLeaving is
+// not called, each node is evaluated as if it were the only one to leave.
 func (r *removalChecker) selectLeaving(removed, demoted []cluster.NodeID) {
 	r.removed, r.leavingServers = removed, lists.SortedUnion(removed, demoted)
 }
 
-// isBuiltInServer reports whether the node id runs a server of the built-in metadata store.
+// isBuiltInServer reports whether the given node has the metadata-server role, and the cluster does
+// not use an external metadata store.
 func (r *removalChecker) isBuiltInServer(id cluster.NodeID) bool {
 	return !r.capture.MetadataStore.IsExternal && r.capture.Nodes.Get(id).HasRole(cluster.RoleMetadataServer)
 }
 
-// unusableServers returns the nodes through which no node could join after the removal: those that
-// leave, and those that are down.
+// unusableServers returns the nodes that a starting node could not use as its metadata server after
+// the change: the nodes that are removed or lose that role, and the unresponsive nodes.
 func (r *removalChecker) unusableServers() []cluster.NodeID {
 	return slices.Concat(r.leavingServers, r.status.Unresponsive)
 }
@@ -67,8 +73,10 @@ func (r *removalChecker) stayingServers() []cluster.NodeID {
 	}))
 }
 
-// addAddressBlocker adds a blocker if id is a metadata server, and a node that stays and has none of its
-// own could not start afterwards. Of several leaving servers, those that the node lists get the blocker.
+// addAddressBlocker adds a blocker if removing the metadata server id would keep another node from
+// rejoining after a restart. That happens to a remaining node which is not a metadata server
+// itself, and whose metadata-client.addresses lead to no running metadata server that stays. If
+// several servers leave, only those that the node's addresses list get the blocker.
 func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluster.NodeID) {
 	if !r.isBuiltInServer(id) {
 		return
@@ -89,8 +97,9 @@ func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluste
 	}
 }
 
-// addressActions returns the actions that give clients the addresses of the metadata servers that
-// stay. It returns nil if there is none yet, in which case the plan adds one for the next report.
+// addressActions returns the actions that add the metadata servers which stay to the
+// metadata-client.addresses of the given nodes. It returns nil if no running metadata server stays.
+// The plan then adds a metadata server, and leaves the addresses to the next report.
 func (r *removalChecker) addressActions(clients []cluster.NodeID) actions.List {
 	staying := r.stayingServers()
 	if len(staying) == 0 {
@@ -99,9 +108,12 @@ func (r *removalChecker) addressActions(clients []cluster.NodeID) actions.List {
 	return actions.List{remedies.ExtendMetadataAddresses(staying, clients...)}
 }
 
-// addressCheck returns the sentences that name the nodes whose addresses are not known to lead to a
-// metadata server that stays. It returns nil if there is none, or if no server leaves. A metadata
-// server needs the address of another one, but only after it has lost its disk.
+// addressCheck returns an instruction to check the metadata-client.addresses of the remaining nodes
+// for which the capture does not prove that they lead to a metadata server that stays. It returns
+// nil if there are no such nodes, if no metadata server leaves, or if none stays.
+//
+// Metadata servers are checked too, because one that has lost its disk needs the address of another
+// metadata server.
 func (r *removalChecker) addressCheck() message.Message {
 	staying := r.stayingServers()
 	if len(staying) == 0 || !slices.ContainsFunc(r.leavingServers, r.isBuiltInServer) {

@@ -124,8 +124,9 @@ func (r *removalChecker) distributeSteps(
 	return plan.Steps
 }
 
-// needsRepairBeforeDrain reports whether no node may be drained until the cluster is repaired.
-// leaving are the registered ones of all nodes to remove.
+// needsRepairBeforeDrain reports whether the cluster must be repaired before any node is drained.
+// The list all contains the nodes to remove, and leaving contains those of them that are still
+// registered.
 func (r *removalChecker) needsRepairBeforeDrain(all, leaving diagnosis.NodeList) bool {
 	if r.status.Service == health.Outage || r.checked.Prohibitions.OutlastMove() {
 		return true
@@ -133,15 +134,18 @@ func (r *removalChecker) needsRepairBeforeDrain(all, leaving diagnosis.NodeList)
 	return len(leaving) > 0 && r.hasOtherDamage(all)
 }
 
-// dependsOnRepairs reports whether a blocked removal also needs the repairs that check proposes:
-// its nodes are already absent, or the cluster would have an outage or lack a role without them.
+// dependsOnRepairs reports whether the plan for a blocked removal must also include the repairs
+// that the check command proposes. That is so if all nodes to remove are already absent, in which
+// case leaving is empty. It is also so if the removal would cause an outage, or has to wait for
+// another node that is down.
 func (r *removalChecker) dependsOnRepairs(leaving diagnosis.NodeList, blockers []Blocker) bool {
 	return len(leaving) == 0 || hasOutageBlocker(blockers) || slices.ContainsFunc(blockers, awaitsOtherNodes) ||
 		r.needsOtherNodesBack(leaving)
 }
 
-// hasOtherDamage reports whether the logs have damage that the removal of the nodes ids does not
-// repair. Any node may then hold the last copy of something.
+// hasOtherDamage reports whether the logs have a problem that removing the given nodes does not
+// repair: local logs are left, or another node leaves segments under-replicated. Any node may then
+// hold the last copy of some data.
 func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
 	return r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
 }

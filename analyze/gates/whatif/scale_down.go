@@ -33,8 +33,9 @@ type ManifestMatch struct {
 	UnknownRoles []cluster.NodeID `json:"unknown_roles,omitempty"`
 	// Unknown says why the manifest cannot be matched, and is empty if it can.
 	Unknown string `json:"unknown,omitempty"`
-	// AddressCheck says what to check before a node loses the metadata-server role. It is empty if
-	// there is nothing to check, or if the steps of a removal have that check.
+	// AddressCheck tells the operator which metadata-client.addresses to check before a node loses the
+	// metadata-server role. It is empty if there is nothing to check. It is also empty if the manifest
+	// drops a node, because the steps of that removal contain the check.
 	AddressCheck string `json:"address_check,omitempty"`
 }
 
@@ -64,11 +65,14 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 	},
 }
 
-// NewScaleDownReport evaluates the removal of the registered nodes of capture that a compose file
-// or a Kubernetes manifest no longer starts, and the loss of the roles that the other nodes
-// no longer get. manifest is that file, read as a capture. The report has no nodes if none is
-// dropped, or if that is unknown. It returns diagnosis.ErrNoNodes if the nodes configuration is
-// missing or incomplete. checks are as for NewWhatIf.
+// NewScaleDownReport evaluates what a new compose file or Kubernetes manifest would take away from
+// the captured cluster: the registered nodes that it no longer starts, and the roles that it no
+// longer gives to the other nodes. manifest is that file, loaded as a capture. version and checks
+// are as for NewWhatIf.
+//
+// The Nodes of the report are empty if the manifest does not drop any node, or if it cannot be
+// matched with the nodes. The error is diagnosis.ErrNoNodes if the nodes configuration is missing
+// or incomplete.
 func NewScaleDownReport(
 	version string, capture, manifest *evidence.Capture, checks []*lint.Rule,
 ) (*RemovalReport, error) {
@@ -87,12 +91,12 @@ func NewScaleDownReport(
 	checker := newRemovalChecker(capture, checks, affected)
 	checker.selectLeaving(match.Dropped, match.nodesLosing(cluster.RoleMetadataServer))
 	checker.evaluateRoleLosses(&match)
-	if len(match.Dropped) == 0 { // otherwise the steps have the check
+	if len(match.Dropped) == 0 { // otherwise the steps of the removal contain this check
 		match.AddressCheck = checker.addressCheck().String()
 	}
 	report := checker.evaluateRemovals(version, match.Dropped)
 	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
-	if len(affected) == 0 && isChecked { // no verdict needs further evidence
+	if len(affected) == 0 && isChecked { // no node is affected, so missing evidence does not matter
 		report.Undecided = []analyze.UndecidedPart{}
 	}
 	report.Manifest = &match
@@ -147,7 +151,8 @@ func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
 	}
 }
 
-// nodesLosing returns the started nodes that have role, and would no longer get it.
+// nodesLosing returns the nodes that the manifest still starts, but from which it takes away the
+// given role.
 func (m *ManifestMatch) nodesLosing(role cluster.Role) (ids []cluster.NodeID) {
 	for _, loss := range m.LostRoles {
 		if slices.Contains(loss.Roles, role) {
