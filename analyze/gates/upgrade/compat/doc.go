@@ -1,10 +1,11 @@
-// Package compat knows which releases of Restate can run on the data of which others. It has two
-// sources. table.tsv was measured on real servers by TestCompatibilityTable in package livecluster,
-// and is never edited by hand. releases.go and documented.go have the facts that only Restate's
-// release notes and source code give.
+// Package compat records which releases of Restate can run on data that other releases have
+// written. The facts come from two sources. table.tsv contains the results of tests on real
+// servers. It is written by TestCompatibilityTable in package livecluster, and is never edited by
+// hand. releases.go and documented.go contain the facts that are known only from Restate's release
+// notes and source code.
 //
-// To add a release of Restate, add it to the settings table of package serverconfig, measure it,
-// and update knownReleases.
+// To add a release of Restate, add it to the settings table of package serverconfig, measure it
+// with that test, and update knownReleases.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package compat

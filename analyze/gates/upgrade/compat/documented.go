@@ -6,8 +6,9 @@ import "restate-lint/snapshots/cluster"
 // releases that are not on npm, and uses of a feature that the measurement does not exercise.
 type documentedLimit struct {
 	id string
-	// feature is the name of a feature of the given kind, which is PartitionFeature if unset.
-	// option is the experimental option that enables it. Either may be empty.
+	// feature is the name of the feature that the limit applies to, and kind is the kind of that
+	// feature. If kind is unset, PartitionFeature is assumed. option is the experimental option that
+	// enables the feature. Either feature or option may be empty.
 	feature, option string
 	kind            Kind
 	// since is the oldest release that supports the feature.
