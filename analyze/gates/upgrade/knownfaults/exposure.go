@@ -70,8 +70,11 @@ func describeHasServices(pass *diagnosis.Pass) string {
 }
 
 // describeAmbiguousRevisions lists the services whose latest revision is registered by several
-// deployments. Each node picks one of them anew at each start, so a single node is affected too.
-// Only a cluster whose nodes can disagree with each other is undecided without the schema registry.
+// deployments, or returns "" if there are none. A node chooses one of these deployments again each
+// time it starts, so even a cluster of one node is affected.
+//
+// If the capture lacks the schema registry, the check is undecided only for a cluster of several
+// nodes, which can choose differently from each other.
 func describeAmbiguousRevisions(pass *diagnosis.Pass) string {
 	needsNoRegistry := pass.Capture.Registry == nil && !hasSeveralNodes(pass)
 	if needsNoRegistry || len(capturedDeployments(pass)) == 0 {

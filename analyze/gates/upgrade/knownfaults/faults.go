@@ -46,9 +46,11 @@ type Fault struct {
 
 // A Precaution is something that the operator must avoid while the nodes restart.
 type Precaution struct {
-	// Rule is the prohibition, as a sentence. A report states equal rules once.
+	// Rule is the sentence that says what the operator must not do. If several precautions have the
+	// same Rule, a report prints it once.
 	Rule string
-	// Reason is a sentence that states the harm. It is empty if Rule does.
+	// Reason is a sentence that explains the harm of breaking the rule. It is empty if Rule already
+	// explains the harm.
 	Reason string
 	// Until is a clause that says when the harm can no longer occur. It is empty if the rule
 	// always ends with the last restart.

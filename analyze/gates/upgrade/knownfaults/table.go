@@ -24,7 +24,8 @@ var againstLostWrites = &Precaution{
 	Until:  "no worker runs a release from 1.7.0 to 1.7.12",
 }
 
-// AgainstEarlyScopes protects the scopes of partitions that have yet to migrate to vqueues.
+// AgainstEarlyScopes is the precaution against starting to use scopes before all partitions have
+// migrated to vqueues. That migration is part of the upgrade to Restate 1.8.
 var AgainstEarlyScopes = &Precaution{
 	Rule:   "Do not start using scopes.",
 	Reason: "They would lose their limits and locks.",
