@@ -9,11 +9,12 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// The detectors in this file find what keeps another release from reaching its peers or its
-// metadata store.
+// The detectors in this file find addresses and settings with which a node, once it runs another
+// release, could not reach its peers or its metadata store.
 
-// detectIPv4Bindings finds the nodes that listen only on IPv4, and leave their advertised address
-// to the server. A capture does not show whether their hosts have an IPv6 route.
+// detectIPv4Bindings finds the nodes that listen only on IPv4, and let the server choose the
+// address that it advertises. Restate 1.7 chooses an IPv6 address if the host has an IPv6 route,
+// and a capture does not show whether the host has one.
 func detectIPv4Bindings(capture *evidence.Capture) (found detection) {
 	examine := func(server any, binding evidence.Binding, isKnown bool) {
 		if !isKnown {
@@ -50,7 +51,7 @@ func detectHTTPSPeers(capture *evidence.Capture) (found detection) {
 		return found // the settings would only repeat these addresses
 	}
 	found = detectScheme(capture, "advertised-address", "https://")
-	if !capture.MetadataStore.IsExternal { // otherwise these are the addresses of etcd
+	if !capture.MetadataStore.IsExternal { // with an external store, this setting lists etcd, not peers
 		found.merge(detectScheme(capture, evidence.SettingMetadataAddresses, "https://"))
 	}
 	if capture.Nodes == nil {
@@ -75,8 +76,9 @@ func detectMetadataInGCS(capture *evidence.Capture) (found detection) {
 	return found
 }
 
-// detectScheme finds the running nodes and the configurations in which setting is a URL, or a list
-// with a URL, that begins with scheme.
+// detectScheme finds the running nodes and the configuration files in which the given setting is a
+// URL that begins with scheme, such as "https://". If the setting is a list, one such URL is
+// enough.
 func detectScheme(capture *evidence.Capture, setting, scheme string) (found detection) {
 	hasScheme := func(url string) bool { return strings.HasPrefix(strings.ToLower(url), scheme) }
 	for _, live := range capture.Live.SettingsOf(setting) {

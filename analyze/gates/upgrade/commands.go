@@ -10,19 +10,24 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// An Invocation describes how restate-lint was called, for the commands in the text report.
+// An Invocation describes how restate-lint was called, so that the text report can suggest commands
+// that use the same capture and configuration.
 type Invocation struct {
 	// Arguments are the shell words that read the same capture and configuration again. They are
 	// empty if that is impossible, as with standard input.
 	Arguments string
 	// ConfigFlags are the shell words for --config or --no-config, if one was given.
 	ConfigFlags string
-	// ConfiguresCheck is set if a configuration may hide a blocker, and its repair, from check.
+	// ConfiguresCheck is set if the configuration file has rule settings or suppressions. These may
+	// hide a blocker and its repair from the check command, so the report must not refer the operator
+	// to that command for the repair.
 	ConfiguresCheck bool
 }
 
-// question returns the subcommand and the flags that ask about the given releases, with what the
-// operator has declared about the cluster. One of the releases may be zero.
+// question returns a restate-lint command line, without the program's name and the input, that
+// checks a change to the given releases. An example is "upgrade --to 1.8.1 --uses none". It repeats
+// the flags with which the operator described the cluster in r. Either to or rollbackTo may be
+// zero.
 func (r Request) question(to, rollbackTo cluster.Release) string {
 	from := r.From.String()
 	if r.IsPatchAssumed {
@@ -34,24 +39,30 @@ func (r Request) question(to, rollbackTo cluster.Release) string {
 		wording.If(len(r.UsedFeatures) > 0, " --uses "+wording.Join(r.UsedFeatures, ",")) + r.sharedFlags()
 }
 
-// question returns the subcommand and the flags that repeat the request of r.
+// question returns the subcommand and the flags that repeat the request which r answers. See
+// Request.question.
 func (r *Report) question() string { return r.request.question(r.request.To, r.request.RollbackTo) }
 
-// sharedFlags returns the given flags that whatif has too, each with a leading space.
+// sharedFlags returns the flags of the request that the whatif command accepts too, each with a
+// leading space.
 func (r Request) sharedFlags() string { return wording.If(r.RequireComplete, " --require-complete") }
 
-// pipeline returns the command that captures the cluster through the same address as before, and
-// asks question, which is a subcommand with its flags.
+// pipeline returns a shell pipeline that takes a new capture through the same address as before,
+// and passes it to restate-lint. question is the subcommand to run, with its flags.
 func (r *Report) pipeline(question string) string {
 	return r.checked.CaptureCommand() + " | restate-lint " + question + " -"
 }
 
-// onNewCapture is like pipeline, for a subcommand that reads the configuration.
+// onNewCapture returns the pipeline that runs the given subcommand on a new capture, with the same
+// --config or --no-config flag as the current run. It is for subcommands that read the
+// configuration file.
 func (r *Report) onNewCapture(question string) string {
 	return r.pipeline(wording.JoinNonEmpty(" ", question, r.request.Invocation.ConfigFlags))
 }
 
-// onThisCapture is like onNewCapture, but reads the capture of r again if that is possible.
+// onThisCapture returns the command that runs the given subcommand on the same capture and
+// configuration as the current run. If the capture cannot be read again, as with standard input, it
+// returns the result of onNewCapture.
 func (r *Report) onThisCapture(question string) string {
 	if r.request.Invocation.Arguments == "" {
 		return r.onNewCapture(question)
@@ -59,16 +70,20 @@ func (r *Report) onThisCapture(question string) string {
 	return "restate-lint " + question + " " + r.request.Invocation.Arguments
 }
 
-// A stepCommand has the two forms of a command in the plan. Only the text report contains paths.
+// A stepCommand holds two forms of the command of a step. The portable form contains no local
+// paths, and is stored in Report.Steps. The printed form may contain paths, and replaces the
+// portable form in the text report.
 type stepCommand struct{ portable, printed message.Message }
 
-// addCommand records the two forms of a command, and returns the one for the plan.
+// addCommand records the two forms of a command as a stepCommand, and returns the portable form,
+// which the caller puts into a step.
 func (r *Report) addCommand(portable, printed string) message.Message {
 	r.commands = append(r.commands, stepCommand{message.Verbatim(portable), message.Verbatim(printed)})
 	return message.Verbatim(portable)
 }
 
-// printedSteps returns r.Steps with the commands of the text report.
+// printedSteps returns a copy of r.Steps for the text report, in which the printed form of each
+// command replaces its portable form.
 func (r *Report) printedSteps() []actions.Step {
 	return lists.Map(r.Steps, func(step actions.Step) actions.Step {
 		for _, command := range r.commands {

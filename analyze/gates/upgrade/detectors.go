@@ -15,8 +15,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A detection is the evidence in a capture that a hazard applies. If observed is empty, the hazard
-// does not apply, or is undecided if missing names uncaptured documents.
+// A detection is the result of searching a capture for a hazard. observed describes each piece of
+// evidence that the hazard applies, and positions says where each was found. If observed is empty,
+// the hazard does not apply, unless missing is set. missing then describes the documents that the
+// capture would need to decide.
 type detection struct {
 	observed  []string
 	positions []text.Position
@@ -80,8 +82,8 @@ func nodesWithoutLiveSettings(capture *evidence.Capture, include func(*snapshots
 	return capture.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
 }
 
-// missingSettings names the documents that would show the settings of all nodes, or returns ""
-// if the capture has them.
+// missingSettings returns "" if the capture shows the settings of all nodes. Otherwise it returns a
+// description of the documents that would show them, for detection.missing.
 func missingSettings(capture *evidence.Capture) string {
 	// nodes with a restate.toml; a file without a node name applies to all nodes
 	named := make(map[text.Untrusted]bool)
@@ -284,7 +286,9 @@ func detectRetentionDefaults(capture *evidence.Capture) (found detection) {
 	return found
 }
 
-// withoutRegistry returns the detection for a capture that has no schema registry to search.
+// withoutRegistry returns the result of a detector that needs the schema registry, for a capture
+// that does not contain it. The registry counts as missing evidence, unless the cluster is known
+// not to have one.
 func withoutRegistry(capture *evidence.Capture) detection {
 	return detection{missing: wording.If(!capture.HasNoSchema(), string(documents.SchemaRegistry))}
 }

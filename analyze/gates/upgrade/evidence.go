@@ -21,7 +21,7 @@ var requiredDocuments = []documents.Kind{
 	documents.SchemaRegistry, documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
-// failedEvidenceID is the id of the hazard for a capture that lacks a part.
+// failedEvidenceID is the id of the hazard that a part of the capture is missing or unreadable.
 const failedEvidenceID = "failed-evidence"
 
 var captureAgain = actions.List{
@@ -31,20 +31,23 @@ var captureAgain = actions.List{
 // isFailedEvidence reports whether gap is a required document whose request failed or returned
 // only a part.
 func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
-	// Unreadable input is reported as such. The other two are complete responses of the store.
+	// checkEvidence reports unreadable input separately. With KeyNotFound and CompactEncoding, the
+	// request did not fail: the metadata store gave a complete response.
 	hasOtherExplanation := gap.IsUnreadable() || gap.KeyNotFound || gap.CompactEncoding
 	if hasOtherExplanation || !e.isRequired(gap.Kind) {
 		return false
 	}
 	hasRequestFailed := gap.Cause != ""
-	if e.IsFullyCaptured(gap.Kind) { // another source can replace the request, but a node's cache cannot
+	// Another source can make up for a failed request, unless that source is a node's cached metadata.
+	if e.IsFullyCaptured(gap.Kind) {
 		return hasRequestFailed && e.IsFromCache(gap.Kind)
 	}
 	hasPartialResult := gap.Source != "" && e.Document(gap.Kind) != nil
 	return hasRequestFailed || hasPartialResult
 }
 
-// isRequired reports whether kind is one of requiredDocuments, and some node can provide it.
+// isRequired reports whether the given kind is one of requiredDocuments, and the cluster's release
+// can provide it. Old releases do not have the table config.
 func (e *evaluator) isRequired(kind documents.Kind) bool {
 	canExist := kind != documents.LiveConfig || e.newest.Has(cluster.NodeTables)
 	return canExist && slices.Contains(requiredDocuments, kind)
@@ -62,8 +65,9 @@ func (e *evaluator) checkEvidence() {
 			failed.add(text.Position{}, "%s", gap)
 		}
 	}
-	// A starting node has no rows yet, and may have served the query before it reached its peers.
-	// Without a blocker, the missing rows must still prevent a "go".
+	// A node that is still starting has no rows in the tables yet, and may have answered the query
+	// before it could reach its peers. So do not report missing rows in that case, provided that the
+	// report already has a blocker. Without a blocker, the missing rows must still prevent a "go".
 	if awaitsStart := e.status.Has(health.NodesStarting) && e.report.has(Blocker); !awaitsStart {
 		failed.merge(e.unreportedReplicas())
 		failed.merge(e.unreportedSettings())

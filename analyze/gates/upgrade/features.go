@@ -39,13 +39,13 @@ func (u usage) String() string {
 // so a capture that exceeds it still has unknown names among those listed.
 const maxUsages = 100
 
-// firstNames returns up to maxUsages distinct names, in ascending order.
+// firstNames sorts the given names, removes duplicates, and returns at most the first maxUsages.
 func firstNames(names []string) []string {
 	names = lists.SortedUnion(names)
 	return names[:min(len(names), maxUsages)]
 }
 
-// firstKeys returns the firstNames among the keys of m.
+// firstKeys returns the keys of m in ascending order, but at most the first maxUsages.
 func firstKeys[V any](m map[string]V) []string { return firstNames(slices.Collect(maps.Keys(m))) }
 
 // featureUsages returns the cluster, partition and storage features in the capture.
@@ -226,15 +226,17 @@ func (e *evaluator) checkOptionVariables() {
 	}
 }
 
-// optionUsages returns the usages of those usedOptions that a release up to newest can have acted
-// on. The tables cannot rule that out for an option that a running node reports.
+// optionUsages returns the experimental options in usedOptions that may have had an effect on the
+// cluster, given that no node has run a release after newest. It leaves out an option that those
+// releases ignore (see isOptionIgnored), unless a running node reports that option.
 func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 	found := e.usedOptions()
 	for _, name := range firstKeys(found) {
 		limit := compat.OptionLimit(name, newest)
 		switch {
 		case name == compactSchemaOption && newest.Has(cluster.ReadsCompactSchema):
-		// harmless until the registry changes, which has its own hazards
+		// Skip the option: it is harmless until the schema registry changes, and rollbackHazards covers
+		// that.
 		case !found[name].isLive && e.isOptionIgnored(name, limit, newest):
 		case len(limit.Traces) > 0 && lists.All(limit.Traces, e.hasFeature):
 		// the features that it enables are the better evidence
@@ -301,7 +303,9 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 	}
 }
 
-// checkUsage is checkCompatibility for one feature or option whose limit is known.
+// checkUsage adds a finding if the target release does not support the given feature or option, or
+// is not known to support it. checkCompatibility calls it for each usage whose limit is known, and
+// passes on its own parameters.
 func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.Release) {
 	limitHazard := used.hazardFor(target)
 	support := used.limit.Support(target)
@@ -337,7 +341,8 @@ func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.
 	}
 }
 
-// hazardFor returns a hazard, still without a message, for running target despite the limit of u.
+// hazardFor returns the hazard of running the target release while the feature or option u is in
+// use. The caller has to set its message.
 func (u usage) hazardFor(target cluster.Release) *hazard {
 	limitHazard := &hazard{
 		id:            u.limit.ID,
@@ -399,8 +404,11 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 	})
 }
 
-// checkOptionsApply reports each enabled option with which target was measured to fail when it
-// applies the option to a partition for the first time. ruleID is the rule of the findings.
+// checkOptionsApply checks the enabled experimental options against the target release. If that
+// release was measured to fail when it first applies an option to a partition, the option is a
+// blocker, unless all partitions have applied it already. If the capture does not show the
+// partitions' state, the class is Unknown instead. ruleID is the rule under which the findings are
+// reported.
 func (e *evaluator) checkOptionsApply(ruleID string, target cluster.Release) {
 	enabled := enabledOptions(e.Capture)
 	showsPartitions := e.Document(documents.LiveProcessors) != nil
@@ -412,7 +420,7 @@ func (e *evaluator) checkOptionsApply(ruleID string, target cluster.Release) {
 		}
 		featuresOfOption := compat.OptionLimit(option.Name, target).Traces
 		switch {
-		case e.allPartitionsHave(featuresOfOption): // target has nothing left to apply
+		case e.allPartitionsHave(featuresOfOption): // all partitions have applied the option already
 		case showsPartitions:
 			e.reportHazard(optionNotStartable(option.Name, target, failure), ruleID, whereEnabled)
 		default:
@@ -421,8 +429,8 @@ func (e *evaluator) checkOptionsApply(ruleID string, target cluster.Release) {
 	}
 }
 
-// optionNotStartable returns the blocker that target cannot apply option. failure is the result of
-// compat.StartFailure.
+// optionNotStartable returns the blocking hazard for an option that the target release cannot apply
+// to a partition. failure describes the measurement, and is the result of compat.StartFailure.
 func optionNotStartable(option string, target cluster.Release, failure string) *hazard {
 	return &hazard{
 		id: "option-not-startable", isBlocker: true, evidence: failure, subject: hazardSubject{option, target},

@@ -38,49 +38,59 @@ var classes = [...]struct {
 // String returns the name of the class in lower case, such as "blocker".
 func (c Class) String() string { return classes[c].name }
 
-// A Finding is the finding of a hazard or of a lint rule, with its class, which determines its
-// severity.
+// A Finding is one entry of a Report, which comes from a hazard or from a lint rule. It extends
+// lint.Finding with a Class, which determines its severity and its effect on the verdict.
 type Finding struct {
 	lint.Finding
 	Class Class
-	// Gate is the id of the hazard or the known fault, and is named after its key in JSON. It is
-	// empty for the finding of a lint rule.
+	// Gate is the id of the hazard, known fault or other check of this package that produced the
+	// finding. It is empty for the finding of a lint rule. The field is named after its JSON key,
+	// "gate".
 	Gate string
 	// Source names the document or the measurement on which the hazard rests. It may be empty.
 	Source string
-	// Missing names the evidence that would decide a finding of the class Undecided.
+	// Missing describes the evidence that the capture would need to decide the check. It is set for
+	// findings of the class Undecided.
 	Missing string
 
-	// missingKind is the document that the rules of undecidedRulesID lacked, or "".
+	// missingKind is set only if Gate is undecidedRulesID. It is the kind of document that the listed
+	// rules lacked, or "" if they lacked other evidence.
 	missingKind documents.Kind
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
-	// isPrecaution is true if evaluator.precautions states the finding, which the text then leaves out.
+	// isPrecaution is true if Report.Precautions already conveys the finding, so that the default text
+	// report need not list it as a warning.
 	isPrecaution bool
 	// downtime is what the change interrupts. It replaces the title in the default text report.
 	downtime string
-	// caveats say what the finding of a rule means for the data and for the restarts.
+	// caveats is printed below the title of a rule's finding. It explains what the finding means for
+	// the data and for the restarts.
 	caveats string
-	// briefTitle, unless it is empty, replaces the title in the text report, which has other lines for
-	// prohibitions and for what to do.
+	// briefTitle, unless it is empty, replaces the title in the text report. It leaves out what that
+	// report prints in other lines, such as prohibitions and instructions.
 	briefTitle string
-	// isKnownToCheck is set if check reports the same fault on the running releases.
+	// isKnownToCheck is set if the check command reports the same fault for the releases that run now,
+	// so that the fault does not arise from the change.
 	isKnownToCheck bool
-	// problems are those of check that a blocker stands for. The text report lists their nodesets.
+	// problems are the problems that the lint rules found, and that this blocker represents. The text
+	// report lists their nodesets below the blocker.
 	problems []*analyze.Problem
 
-	goals      []remedies.Goal // those that check makes for the same fault; Actions adds to them
+	goals      []remedies.Goal // the check command's repairs for this fault, planned with Actions
 	stage      remedies.Stage
 	hazard     hazard // the zero value unless the finding was made from a hazard
-	isOptional bool   // the steps are advice, and no part of the change
+	isOptional bool   // its steps are only advice, and do not become numbered steps of the plan
 }
 
-// newFinding returns a finding of the hazard with the given id, which is reported under rule.
+// newFinding returns a finding with the given title. id becomes its Gate, and rule is the rule id
+// under which it is reported.
 func newFinding(rule, id, title string) Finding {
 	return Finding{Gate: id, Finding: lint.Finding{Rule: rule, Title: title}}
 }
 
-// undecidedRulesID is the Gate of a finding that lists the lint rules that lacked one document.
+// undecidedRulesID is the Gate of a finding that lists the lint rules which could not decide,
+// because the capture lacks evidence. There is one such finding for each missing document, and one
+// for each other reason that the rules give.
 const undecidedRulesID = "rules"
 
 // repeatsStep reports whether the numbered steps of the report say all that f does.
@@ -99,7 +109,9 @@ func (r *Report) ofClass(wanted ...Class) []Finding {
 	return lists.Filter(r.Findings, func(f Finding) bool { return slices.Contains(wanted, f.Class) })
 }
 
-// hasMigrated reports whether the change is complete, and so is the migration to vqueues.
+// hasMigrated reports whether the verdict is "go", no node has to restart, and the partitions have
+// finished the migration to vqueues that Restate 1.8 performs. It infers the end of the migration
+// from the absence of precautions.
 func (r *Report) hasMigrated() bool {
 	return r.Verdict == VerdictGo && r.isComplete() && r.From.Has(cluster.VqueuesByDefault) && r.Precautions == nil
 }
@@ -134,7 +146,8 @@ func (r *Report) add(class Class, item Finding) {
 	r.Findings = slices.Insert(r.Findings, i, item)
 }
 
-// addUndecided adds f as an undecided check. missing names the evidence that would decide it.
+// addUndecided adds f with the class Undecided. missing describes the evidence that the capture
+// would need to decide the check.
 func (r *Report) addUndecided(f Finding, missing string) {
 	f.Missing = missing
 	f.Observed = "missing: " + missing

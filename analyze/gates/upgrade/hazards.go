@@ -7,7 +7,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Experimental options that have hazards or conditions of their own.
+// Experimental options of Restate that this package treats specially.
 const (
 	compactSchemaOption = "experimental-enable-schema-bilrost-encoding"
 	protocol7Option     = "experimental-enable-protocol-v7"
@@ -16,14 +16,15 @@ const (
 // compactSchemaID is the id of the hazard for a schema registry in the encoding of Restate 1.8.
 const compactSchemaID = "schema-in-bilrost"
 
-// A rollbackCondition is the text that follows the release to which a rollback is possible.
+// A rollbackCondition says what a rollback from a minor release requires. Its text is appended to a
+// phrase such as "possible to 1.7.12", and therefore begins with punctuation.
 type rollbackCondition struct {
 	full  string
-	brief string // for the default text; empty if full is short enough
+	brief string // replaces full in the default text report; empty if full is short enough
 }
 
-// rollbackConditions has the condition for each minor release 1.x, keyed by x. Every known release
-// has an entry.
+// rollbackConditions holds the condition for rolling back from the minor release 1.x to an earlier
+// minor release, keyed by x. Every known minor release has an entry.
 var rollbackConditions = map[int]rollbackCondition{
 	5: {},
 	6: {},
@@ -35,8 +36,8 @@ var rollbackConditions = map[int]rollbackCondition{
 	},
 }
 
-// preparations has what is needed before the first node runs the minor release 1.x, keyed by
-// x. Every known release has an entry.
+// preparations holds the actions that the operator must take before the first node runs the minor
+// release 1.x, keyed by x. Every known minor release has an entry.
 var preparations = map[int]actions.List{
 	5: nil,
 	6: nil,
@@ -45,7 +46,8 @@ var preparations = map[int]actions.List{
 		"Point health probes at /health on the admin port: 1.8 has no /cluster-health.")},
 }
 
-// backUpAction returns the first action of an upgrade. hasBegun is set if some nodes are done.
+// backUpAction returns the first action of an upgrade, which is to make a backup. hasBegun is true
+// if some nodes are already upgraded, in which case the operator may have made the backup.
 func backUpAction(hasBegun bool) actions.Action {
 	verb := "Back up"
 	if hasBegun {
@@ -93,15 +95,16 @@ type hazard struct {
 	// question replaces message if the capture lacks the evidence. It begins with "Whether". It is
 	// empty if the detector always decides, or if listUncapturedUsages names the missing evidence.
 	question string
-	// isPrecaution and downtime are those of the Finding.
+	// isPrecaution and downtime are copied to the fields of the same names in Finding.
 	isPrecaution bool
 	downtime     string
-	// for a rollback hazard, nil means that the only remedy is to stay on the release since
+	// plannedActions are what the operator does about the hazard. For a rollback hazard, nil means
+	// that the only remedy is not to go back further than the release in the field since.
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
 	isFollowUp bool
-	// isOptional is set for a change that neither needs a setting nor loses invocations. Its steps
-	// stay outside the plan.
+	// isOptional is set for a change in behavior that neither needs a setting nor loses invocations.
+	// The hazard's actions are then only advice, and do not become numbered steps of the plan.
 	isOptional bool
 	// isInSteps is set if plannedActions say all that message says.
 	isInSteps     bool
@@ -109,7 +112,8 @@ type hazard struct {
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }
 
-// A hazardSubject tells apart the findings of a hazard that is checked several times.
+// A hazardSubject distinguishes the findings of a hazard that is checked several times, for example
+// once for each feature.
 type hazardSubject struct {
 	name    string // of a feature or an option
 	release cluster.Release
@@ -182,7 +186,7 @@ var upgradeHazards = []hazard{
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
-		isPrecaution: true, isOptional: true, // Report.Reminders has the step when it is due
+		isPrecaution: true, isOptional: true, // the step appears in Report.Reminders after the upgrade
 		message: "The migration drops state changes from the admin API that are pending, " +
 			"so do not make any until the upgrade is complete.",
 		plannedActions: actions.List{actions.ManageServices.Described(
@@ -261,8 +265,9 @@ var drainOldInvocations = actions.List{{
 		`WHERE status != 'completed' AND pinned_service_protocol_version < 4"`),
 }}
 
-// rollbackHazards are the hazards that apply to rollbacks, apart from the limits of features and
-// experimental options, which package compat has. Their ids are values of the --uses flag.
+// rollbackHazards are the hazards that apply to rollbacks. The operator can pass their ids to the
+// flag --uses, to declare that a hazard applies. The table does not say which releases support a
+// feature or an experimental option: package compat does.
 var rollbackHazards = []hazard{
 	{
 		id: "latest-json-v2", since: compat.Release(6, 0), isBlocker: true, detect: detectV2SnapshotPointers,

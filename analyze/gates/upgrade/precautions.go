@@ -14,9 +14,10 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// precautions returns what the operator must not do during a change of release, for every answer. These
-// are the precautions that the running releases need once the change has begun, and those that the
-// restarts of the plan will bring. It returns nil if there are none.
+// precautions returns what the operator must not do during a change of release, or nil if there is
+// nothing. The result covers the releases that run now, if the change has already begun, and the
+// release that the plan's restarts will install. So a report can have precautions whatever its
+// verdict is.
 func (e *evaluator) precautions(verdict Readiness) *Precautions {
 	var next cluster.Release // the release that the plan starts, if it restarts any node
 	if len(e.changes) > 0 {
@@ -48,10 +49,13 @@ func (e *evaluator) precautions(verdict Readiness) *Precautions {
 	return newPrecautions(ends, list)
 }
 
-// describeEndOfChange returns the clause that says when the last node has restarted.
+// describeEndOfChange returns the clause for Precautions.Until that describes the end of the
+// restarts, such as "all nodes run 1.8.1".
 func (e *evaluator) describeEndOfChange() string {
 	switch to := e.request.To; {
-	case e.report.isComplete(): // a rollback leaves older nodes alone
+	// No node has to restart, but the releases can still differ, because a rollback leaves older nodes
+	// alone.
+	case e.report.isComplete():
 		return "all nodes run one release"
 	case to.IsZero():
 		return "the rollback is complete"
@@ -60,14 +64,16 @@ func (e *evaluator) describeEndOfChange() string {
 	}
 }
 
-// mayHaveJustArrived reports whether all nodes run the target, so that the change may have ended only
-// now. A rollback that is refused says nothing about that.
+// mayHaveJustArrived reports whether no node has to restart for the requested release, so that the
+// change may have finished only a moment ago. For a rollback, the verdict must also be "go": a
+// refused rollback is not a sign that a rollback has just taken place.
 func (e *evaluator) mayHaveJustArrived(verdict Readiness) bool {
 	return e.report.isComplete() && (!e.request.To.IsZero() || verdict == VerdictGo)
 }
 
-// mayMeet reports whether the cluster is exposed to fault during the change. next is the release that
-// the plan starts, or zero.
+// mayMeet reports whether the given fault can affect the cluster during the change, so that the
+// fault's precaution applies. next is the release that the plan installs, or zero if the plan does
+// not restart any node.
 func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verdict Readiness) bool {
 	hasBegun := e.mayHaveJustArrived(verdict) || e.oldest != e.newest
 	runsFaulty := hasBegun && slices.ContainsFunc(e.members, func(n Node) bool { return fault.Affects(n.Release) })
@@ -80,21 +86,27 @@ func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verd
 		return false
 	}
 	observed, missing := e.exposure(fault)
-	// Until the last restart, missing evidence is listed as not checked.
+	// Missing evidence counts as exposure only after the last restart. Until then, the report lists
+	// the fault as not checked.
 	isUndecided := e.mayHaveJustArrived(verdict) && len(missing) > 0
 	return observed != "" || isUndecided
 }
 
-// againstDroppedChanges holds until all partitions have migrated to vqueues.
+// againstDroppedChanges is the precaution against editing state, which applies until all partitions
+// have migrated to vqueues.
 var againstDroppedChanges = knownfaults.Precaution{
 	Rule:   knownfaults.EditNoState,
 	Reason: "The migration drops pending state changes.",
 	Until:  "the migration is complete",
 }
 
-// migrationPrecautions returns the precautions of the migration to vqueues, and the clause that says
-// when they end. next is as for mayMeet. Only the live state of every replica shows that the migration
-// is complete. Without that, only a change to the running release is taken to be the one that began it.
+// migrationPrecautions returns the precautions that apply while partitions migrate to vqueues,
+// which they do on Restate 1.8, and a clause that says when the precautions end. next is as for
+// mayMeet.
+//
+// Only the live state of every replica proves that the migration is complete. If all nodes run 1.8
+// or newer and the capture lacks that proof, the precautions apply if the change may have only just
+// finished (see mayHaveJustArrived), or if a partition is known not to have migrated.
 func (e *evaluator) migrationPrecautions(
 	next cluster.Release, verdict Readiness,
 ) (list []knownfaults.Precaution, end string) {
@@ -104,7 +116,8 @@ func (e *evaluator) migrationPrecautions(
 		e.allPartitionsHave([]string{evidence.VqueuesFeature})
 	switch {
 	case !maxRelease(e.newest, next).Final().Has(cluster.VqueuesByDefault):
-	case !e.oldest.Has(cluster.VqueuesByDefault): // a fault of mixed releases forbids the scopes
+	case !e.oldest.Has(cluster.VqueuesByDefault):
+		// AgainstEarlyScopes is omitted, because a known fault of mixed releases already adds it.
 		if len(pending) > 0 {
 			end = wording.If(e.request.To.IsZero(), "no partition is migrating")
 			return []knownfaults.Precaution{againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
@@ -117,8 +130,9 @@ func (e *evaluator) migrationPrecautions(
 	return nil, ""
 }
 
-// showsUnmigratedPartition reports whether some partition has a replica that has applied records, and
-// no replica with vqueues. A partition whose replicas are all down or starting shows nothing.
+// showsUnmigratedPartition reports whether the capture proves that some partition has not migrated
+// to vqueues: a replica of the partition has applied records and reports its features, and none of
+// its replicas uses vqueues. A partition whose replicas are all down or starting does not count.
 func (e *evaluator) showsUnmigratedPartition() bool {
 	showsFeatures := func(p evidence.ProcessorStatus) bool { return p.ReportsFeatures && p.LastAppliedLSN > 0 }
 	for partition := range e.Partitions.All() {
@@ -131,8 +145,9 @@ func (e *evaluator) showsUnmigratedPartition() bool {
 	return false
 }
 
-// newPrecautions states each rule of list once, with its distinct reasons. ends are the clauses of
-// Precautions.Until, and may be empty strings. It returns nil if list is empty.
+// newPrecautions merges the given precautions, so that each rule appears once, followed by its
+// distinct reasons. The clauses in ends are joined to form Precautions.Until, and empty clauses are
+// skipped. It returns nil if list is empty.
 func newPrecautions(ends []string, list []knownfaults.Precaution) *Precautions {
 	if len(list) == 0 {
 		return nil
@@ -145,7 +160,8 @@ func newPrecautions(ends []string, list []knownfaults.Precaution) *Precautions {
 	return &Precautions{Until: wording.JoinAnd(lists.Without(ends, []string{""})), Rules: rules}
 }
 
-// remainsAffected reports whether a node will run a release with fault after the last restart.
+// remainsAffected reports whether, after the last restart, some node will still run a release that
+// has the given fault.
 func (r *Report) remainsAffected(fault *knownfaults.Fault) bool {
 	isAffected := func(n Node) bool { return fault.Affects(n.Release) }
 	return fault.Affects(cmp.Or(r.To, r.RollbackTo)) || slices.ContainsFunc(r.Done, isAffected)

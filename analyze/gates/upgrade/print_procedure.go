@@ -5,8 +5,9 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// addProcedure adds the body of a "go": what not to do, what the change costs, whether it can be
-// undone, and its steps. It returns a noun phrase for each part that needs ShowAll.
+// addProcedure adds the body of a report whose verdict is "go": what the operator must not do, the
+// downtime, whether the change can be undone, and the steps. It returns a noun phrase for each part
+// that it left out because ShowAll is not set.
 func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	if result.lacksLiveState() {
 		p.AddLine("Metadata does not show whether all nodes are up, nor which features, options, old SDKs and known ",
@@ -43,8 +44,9 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	return omitted
 }
 
-// addFaultsAndWarnings adds the known faults and the warnings that no other line states. ShowAll
-// prints each with its evidence instead. The result is like that of addProcedure.
+// addFaultsAndWarnings adds the known faults, and the warnings that the report does not already
+// convey elsewhere. With ShowAll, it adds every known fault and warning, with its evidence. It
+// returns a noun phrase for each part that it left out, as addProcedure does.
 func addFaultsAndWarnings(p *page.Page, result *Report) (omitted []string) {
 	var faults, warnings []Finding
 	changes := 0
@@ -55,7 +57,7 @@ func addFaultsAndWarnings(p *page.Page, result *Report) (omitted []string) {
 		case item.fault != nil && item.fault.LosesWrites && len(item.Steps) > 0:
 			faults = append(faults, item)
 		case item.downtime != "", item.isPrecaution, item.repeatsStep():
-			// the line on downtime, a precaution or a numbered step states it
+			// Skip it: the line "Downtime:", a precaution or a numbered step already says the same.
 		case item.fault != nil:
 			faults = append(faults, item)
 		case item.isOptional && isChangeInBehavior(item):
@@ -75,7 +77,8 @@ func addFaultsAndWarnings(p *page.Page, result *Report) (omitted []string) {
 	return omitted
 }
 
-// addKnownFaults adds the title of each known fault, and the workaround of one that loses writes.
+// addKnownFaults lists the given known faults by their issue numbers and titles. It prints a
+// workaround only for the faults that lose writes.
 func addKnownFaults(p *page.Page, faults []Finding) {
 	const width = len("#0000 ")
 	if len(faults) > 0 {

@@ -21,8 +21,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// Restarts divides the nodes of a change by whether they have to restart for the next release on
-// the way to the target.
+// Restarts divides the nodes that take part in a change into those that still have to restart, and
+// those that do not. If an upgrade needs an intermediate release, Restarts covers only the upgrade
+// to that release.
 type Restarts struct {
 	// Done are the nodes that need no restart. Remaining are the others, in the order of their
 	// restarts.
@@ -86,10 +87,12 @@ func (r Restarts) lastRole(target cluster.Release) cluster.Role {
 	return ""
 }
 
-// exposedWorkers returns the workers that a fault of mixed releases can affect on the way to
-// target, each with its affected release. A node counts with the release that it runs and, if it
-// still has to restart, with target, unless that is zero. The result is empty unless another node can
-// cause the fault.
+// exposedWorkers returns the workers that the given fault of mixed releases can affect during the
+// change to target. In the result, Node.Release is the release with which the worker is affected.
+//
+// Each node is considered with the release that it runs now. A node that still has to restart is
+// also considered with target, unless target is zero. A worker is exposed only if a different node
+// can trigger the fault, by having the role fault.BesideRole and running fault.Beside or newer.
 func (r Restarts) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
 	var older, newer []Node
 	for position, n := range slices.Concat(r.Done, r.Remaining) {
@@ -112,8 +115,10 @@ func (r Restarts) exposedWorkers(fault *knownfaults.Fault, target cluster.Releas
 	})
 }
 
-// checkKnownFaults warns of the known faults of target to which the cluster is exposed, and of
-// those of the mixed releases during restarts. It returns the faults that the cluster may meet.
+// checkKnownFaults adds warnings for the known faults that the change would expose the cluster to:
+// faults of the target release, and faults that occur while the nodes run different releases. It
+// returns the faults that affect the cluster, or may affect it. It does nothing if no node has to
+// restart.
 func (e *evaluator) checkKnownFaults(target cluster.Release, restarts Restarts) []*knownfaults.Fault {
 	if restarts.isComplete() {
 		return nil
@@ -121,8 +126,9 @@ func (e *evaluator) checkKnownFaults(target cluster.Release, restarts Restarts) 
 	return slices.Concat(e.checkFaultsOfRelease(target), e.checkFaultsOfMixedReleases(target, restarts))
 }
 
-// checkFaultsOfRelease warns of the faults of target to which the cluster is exposed, and lists as
-// not checked those for which the capture does not show that. It returns both kinds.
+// checkFaultsOfRelease adds a warning for each known fault of the target release to which the
+// cluster is exposed. If the capture does not show whether the cluster is exposed to some faults,
+// it lists those faults in one undecided finding. It returns the faults of both groups.
 func (e *evaluator) checkFaultsOfRelease(target cluster.Release) (faults []*knownfaults.Fault) {
 	var missing []documents.Kind
 	var undecided []string
@@ -149,9 +155,12 @@ func (e *evaluator) checkFaultsOfRelease(target cluster.Release) (faults []*know
 	return faults
 }
 
-// waysToAvoid returns the workaround for a fault of target, preceded by the choice of a patch that
-// has a fix, if there is one. A workaround that needs a plan, such as a restart or a trim, is left to
-// check, which knows the state of the cluster at that time.
+// waysToAvoid returns the actions that avoid a known fault of the target release. If a patch of the
+// same minor release has a fix, the first action is to choose that patch. The fault's workaround
+// follows.
+//
+// A workaround that has to be planned, such as a restart or a trim, is replaced by a reference to
+// the check command, which will know the state of the cluster when the workaround is needed.
 func waysToAvoid(fault *knownfaults.Fault, target cluster.Release) (ways actions.List) {
 	if compat.IsSameMinor(fault.Fixed, target) {
 		ways = append(ways, actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed))
@@ -163,8 +172,8 @@ func waysToAvoid(fault *knownfaults.Fault, target cluster.Release) (ways actions
 	return append(ways, fault.Workaround...)
 }
 
-// checkFaultsOfMixedReleases warns of the faults that can affect workers on the way to target, and
-// returns them.
+// checkFaultsOfMixedReleases adds a warning for each known fault that can affect workers while the
+// nodes run different releases during the change to target. It returns those faults.
 func (e *evaluator) checkFaultsOfMixedReleases(
 	target cluster.Release, restarts Restarts,
 ) (faults []*knownfaults.Fault) {
@@ -213,15 +222,17 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 	return observed, output.MissingDocuments
 }
 
-// recallFollowUps sets Report.Reminders for a cluster that has reached target. The capture does not
-// show whether that was just now, nor whether the operator has taken those steps.
+// recallFollowUps sets Report.Reminders to the steps that follow an upgrade to the minor release of
+// target, for a cluster that already runs target. They are only reminders, because the capture
+// shows neither whether the upgrade was recent, nor whether the operator has taken the steps.
 func (e *evaluator) recallFollowUps(target cluster.Release) {
 	for i := range upgradeHazards {
 		g := &upgradeHazards[i]
 		if !g.isFollowUp || !compat.IsSameMinor(g.since, target) {
 			continue
 		}
-		// A precaution is about the time of the restarts, so its hazard detects nothing afterwards.
+		// The hazard behind a precaution exists only during the change, so its detector finds nothing
+		// afterwards. Always remind the operator of its steps.
 		if g.isPrecaution || len(g.detect(e.Capture).observed) > 0 {
 			for _, action := range g.plannedActions {
 				e.report.Reminders = append(e.report.Reminders, action.Do.String())
@@ -230,7 +241,8 @@ func (e *evaluator) recallFollowUps(target cluster.Release) {
 	}
 }
 
-// goalOfStage returns the title for the steps of one stage of the change, or "" for repairs.
+// goalOfStage returns the heading for the steps of the given stage, such as "Before" or "Upgrade".
+// It returns "" for the stage of repairs.
 func (e *evaluator) goalOfStage(stage remedies.Stage) string {
 	if stage == remedies.Change && e.request.To.IsZero() {
 		return "Rollback"
@@ -240,19 +252,21 @@ func (e *evaluator) goalOfStage(stage remedies.Stage) string {
 	}[stage]
 }
 
-// A SaferRoute advises a release that fixes a loss of writes to which the change would expose the
-// cluster. It is zero if there is none.
+// A SaferRoute recommends another release, as the target or as an intermediate step, if the
+// requested change would expose the cluster to a known fault that loses writes. It is zero if there
+// is no such recommendation.
 type SaferRoute struct {
 	// SaferRelease is the advice, in whole sentences.
 	SaferRelease string `json:"safer_release,omitempty"`
 
-	targetLosesWrites bool   // the target itself has such a fault, and not only the way to it
-	saferQuestion     string // checks the release that SaferRelease advises
+	targetLosesWrites bool   // the fault is in the target release, not only in the transition
+	saferQuestion     string // the subcommand and flags that check the recommended release
 }
 
-// adviseSaferRoute returns the advice for the last of faults that loses writes, and that another
-// target or an intermediate upgrade avoids. Once a node runs the next minor release, it is too late
-// for the latter.
+// adviseSaferRoute looks among the given faults for one that loses writes, and that the operator
+// can avoid by choosing another target, or by upgrading to a fixed patch first. If there are
+// several, it returns the advice for the last. Upgrading to a fixed patch first is no longer
+// possible once a node runs the next minor release.
 func (e *evaluator) adviseSaferRoute(faults []*knownfaults.Fault, target cluster.Release) (route SaferRoute) {
 	for _, fault := range faults {
 		if !fault.LosesWrites || fault.Fixed.IsZero() {
@@ -286,7 +300,9 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 	return ids
 }
 
-// addRestartStep adds the step that restarts the remaining nodes with target, for a "go".
+// addRestartStep adds the step that restarts the nodes in restarts.Remaining with the target
+// release. If no node is a single point of failure, it also sets Report.RestartLoop. It is called
+// only if nothing prevents a "go".
 func (e *evaluator) addRestartStep(target cluster.Release, restarts Restarts) {
 	ids := idsOf(restarts.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0

@@ -16,10 +16,13 @@ import (
 // unneededNodesID is the id of the warning about stopped nodes that the change leaves out.
 const unneededNodesID = "unneeded-node-down"
 
-// findUnneededNodes returns, in ascending order, the stopped nodes that a rolling restart can do
-// without. No log, partition or metadata quorum depends on such a node. Unless it predates the
-// target of a rollback, the cluster must also tolerate a further failure, or gain nothing from the
-// node's roles.
+// findUnneededNodes returns, in ascending order, the stopped nodes that the change can leave out,
+// so that they do not block it. No log, partition or metadata quorum may depend on such a node.
+//
+// In addition, the cluster must tolerate another failure without the node, or gain no redundancy
+// from the node's roles. And the change itself must not be a possible cause of the stop (see
+// mayHaveFailedInChange). These two conditions do not apply if predatesRollbackTarget is true for
+// the node.
 func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 	running := e.Nodes.Registered(func(n *snapshots.Node) bool { return e.status.IsUp(n.ID) })
 	if len(running) == 0 {
@@ -35,18 +38,19 @@ func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 	})
 }
 
-// predatesRollbackTarget reports whether the request is a rollback, and node last ran an older minor
-// release than its target. The node was then left behind by an earlier upgrade, and has no part in
-// this rollback.
+// predatesRollbackTarget reports whether the request is a rollback, and the node last ran a minor
+// release that is older than the rollback's target. Such a node was left behind by an earlier
+// upgrade, and does not take part in this rollback.
 func (e *evaluator) predatesRollbackTarget(node *snapshots.Node) bool {
 	target := e.request.RollbackTo
 	firstPatch := cluster.Release{Major: target.Major, Minor: target.Minor}
 	return e.request.To.IsZero() && !compat.IsSameMinor(node.Release, target) && e.ReleaseOf(node).IsBefore(firstPatch)
 }
 
-// checkStragglers reports an upgrade to target as unknown if some nodes are past target, and the
-// capture does not show whether the remaining ones still run. If they are leftovers, installing
-// target would only be an unchecked rollback.
+// checkStragglers adds a finding of the class Unknown if some nodes already run a newer release
+// than target, and the capture does not show whether the remaining, older nodes still run. Those
+// may have been stopped and never removed. In that case, installing target would upgrade nothing,
+// and would be an unchecked rollback for the newer nodes.
 func (e *evaluator) checkStragglers(target cluster.Release, remaining []Node) {
 	if target.Compare(e.newest) >= 0 || e.status.Evidence().HasLivenessData {
 		return
