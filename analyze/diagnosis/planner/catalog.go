@@ -42,17 +42,19 @@ const (
 	verifyNewReplication = "`restatectl logs list` soon shows the new replication for each log."
 	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
-	// verifyStarted is the default for a step that starts nodes with their data. Each later step that
-	// needs those nodes has the check actions.StartsSucceeded, which tells the operator to skip it.
+	// verifyStarted is the default verification for a step that starts nodes with their data. Each
+	// later step that needs those nodes begins with the check actions.StartsSucceeded, which tells the
+	// operator to skip that step if they are not up.
 	verifyStarted = "`restatectl status` shows an UPTIME for {nodes}. " +
 		"If not, read {its server log|their server logs}, and skip each step that needs {any}."
-	// The next three are for starts on which all later steps depend.
+	// The next three verifications are for starts on which all later steps depend.
 	verifyAllStarted = "`restatectl status` shows an UPTIME for each node. " + ifNotStarted
 	verifyAdded      = "`restatectl status` shows an UPTIME for each new node. " + ifNotStarted
 	ifNotStarted     = "If not, read the node's server log before you go on."
-	// verifyAllPeersAccept is for a removed id that returns. Measured with Restate 1.7.12: a peer
-	// that had restarted accepted the id at once, and another refused it, which looked like a
-	// broken link. Requests failed until the node was restarted once more.
+	// verifyAllPeersAccept is the verification for a node that starts with a previously removed id.
+	// Measured with Restate 1.7.12: a peer that had restarted accepted the id at once, and another
+	// refused it, which looked like a broken link. Requests failed until the node was restarted once
+	// more.
 	verifyAllPeersAccept = "A new capture shows that all peers accept {nodes}: its report has no fault of " +
 		"{that node|these nodes}, and no broken link to {it|them}. If it has, restart {the|that} node again. " +
 		"Do not rely on one peer: those that have restarted accept the id sooner."

@@ -125,8 +125,8 @@ func (s *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.
 	return loss
 }
 
-// simulate returns what stops without the nodes ids in the scenarios of state, in which it caches
-// their simulator.
+// simulate returns what becomes unavailable in the scenarios of state if the given nodes go down.
+// If it needs a new sim.Simulator, it caches that in state.
 func (s *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss {
 	hasCapturedScenarios := len(state.repaired)+len(state.joinedMetadata)+len(state.widenedLogs) == 0 &&
 		lists.All(state.leftMetadata, s.status.IsUp)
@@ -219,8 +219,9 @@ func (s *simulator) harm(state *clusterState, downtime actions.Downtime) (sum in
 	return sum
 }
 
-// addDowntimeWarning adds to a step that takes running nodes down a warning of what becomes
-// unavailable meanwhile.
+// addDowntimeWarning simulates a step that takes running nodes down. It sets step.Interruption, and
+// appends a warning about what becomes unavailable meanwhile. It does nothing for other steps, or
+// if the cluster was not assessed.
 func (m *model) addDowntimeWarning(step *actions.Step) {
 	if !step.Downtime.IsZero() && m.isAssessed() {
 		state := m.stateAfter(m.progress)

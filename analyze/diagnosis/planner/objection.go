@@ -13,10 +13,10 @@ import (
 
 // An Objection is a reason why the planner would not take an action in the cluster as it is.
 type Objection struct {
-	// Obstacle is one of objectionsByRank. With health.MissingEvidence, the capture does not show
-	// whether the action is safe.
+	// Obstacle classifies the objection, and is one of objectionsByRank. health.MissingEvidence means
+	// that the capture does not show whether the action is safe.
 	Obstacle health.Obstacle
-	// Text has the sentences that a plan prints in place of the step.
+	// Text contains the sentences that a plan would print in place of the step.
 	Text message.Message
 }
 
@@ -25,9 +25,10 @@ var objectionsByRank = []health.Obstacle{
 	health.UnsafeStart, health.StoreDefect, health.FailedPrecondition, health.MissingEvidence,
 }
 
-// ObjectionTo returns the worst of the preconditions of list that fail in the cluster of status, or
-// nil if each action could be the first step of a plan. A command that prints a change of the
-// cluster outside a plan must ask this function first.
+// ObjectionTo returns the most severe reason why one of the given actions must not be taken in the
+// cluster of status, or nil if each of them could be the first step of a plan. The reason is a
+// failed precondition, an unsafe start, or a node that runs with the wrong cluster-name. A command
+// that prints a change of the cluster outside a plan must call this function first.
 func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	captured := capturedModel(status)
 	var all []Objection
@@ -53,20 +54,21 @@ func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	}))
 }
 
-// FirstStep returns the step for action in a plan that begins with it. A command that prints the
-// change outside a plan must also print the preconditions of that step, and its warning.
+// FirstStep returns the step for action as it would be worded at the beginning of a plan. A command
+// that prints the change outside a plan must also print the Preconditions and the Warning of that
+// step.
 func FirstStep(status *health.Status, action actions.Action) actions.Step {
 	captured := capturedModel(status)
 	return definitionOf(action.Kind).instantiate(&captured, &action)
 }
 
-// objection describes the failure of p for an action with args.
+// objection returns the Objection for a step with the given arguments, for which p has failed.
 func (p *precondition) objection(model *model, args message.Args) Objection {
 	objection := Objection{Obstacle: cmp.Or(p.harm, health.FailedPrecondition)}
 	if p.instead != nil {
 		action := p.instead(model, args)
 		objection.Text = definitionOf(action.Kind).instantiate(model, &action).Do
-		if action.Kind != actions.NoKnownRepair { // without a harm, it asks for another capture
+		if action.Kind != actions.NoKnownRepair { // unless p.harm is set, the action asks for another capture
 			objection.Obstacle = cmp.Or(p.harm, health.MissingEvidence)
 		}
 		return objection

@@ -18,27 +18,30 @@ type Plan struct {
 	Steps []actions.Step
 	// LaterSteps are those of the stage Later.
 	LaterSteps []actions.Step
-	// Origins has an entry for each of Steps and LaterSteps, in that order.
+	// Origins contains one entry for each step of Steps, followed by one for each of LaterSteps.
 	Origins []*StepOrigin
 
 	parts [][]*placedStep // by goal
-	// start is the run before its first step, and numbered are Steps and LaterSteps with their
-	// origins.
+	// start is the run before the first step, from which the plan can be computed again. numbered
+	// contains the steps of Steps and LaterSteps, together with their origins.
 	start    *run
 	numbered []*placedStep
 	// stepCount is the number of steps so far, including those without a number.
 	stepCount int
-	// namesKubernetesGuide is true once a step refers to that guide.
+	// namesKubernetesGuide is true once a step refers to the guide to Kubernetes, which a plan
+	// mentions only once.
 	namesKubernetesGuide bool
 }
 
-// A StepOrigin says why a plan has a step.
+// A StepOrigin records why a step is in a plan.
 type StepOrigin struct {
-	// Goals are the indexes of the goals that ask for the step. If none does, they are those for which
-	// it prepares, completes or replaces another step. The recheck has none.
+	// Goals are the indexes of the goals that ask for the step's action. If no goal does, they are the
+	// goals of the steps that this step prepares, completes or replaces. The list is empty for the
+	// recheck.
 	Goals []int
 	Stage remedies.Stage
-	// Disks are the nodes whose old disks the branch of the step brings back, or nil.
+	// Disks are the nodes whose old disks the branch DiskKept brings back, if the step is in that
+	// branch. Otherwise the list is nil.
 	Disks []cluster.NodeID
 }
 
@@ -63,23 +66,26 @@ type placedStep struct {
 	actions.Step
 	position int // among all steps, including those without a number
 	origin   StepOrigin
-	askers   []int // as in a queuedAction, from all branches and stages
+	askers   []int // queuedAction.askers, merged over all branches and stages
 }
 
-// NewPlan merges and orders the actions of the goals, and runs them on a model of the cluster.
+// NewPlan returns the steps that carry out the actions of the goals in the cluster that status
+// describes. It merges and orders the actions, and runs them on a model of the cluster.
 //
 // Within a stage, actions are ordered by the phases of their kinds. A step whose precondition fails
 // in the model is preceded by the steps that establish it. If nothing can, the step is left out,
 // and the stage ends with a step of the kind NoKnownRepair that states what remains. A precondition
-// that is unknown becomes a check of the step. Actions that earlier steps have covered get no step.
+// that is unknown becomes a check of the step. An action gets no step if earlier steps have already
+// carried it out.
 //
-// A plan has at most one fork, on old disks: see planFork. It ends with that fork, or with the
-// stage that repairs an outage. The goals that are left get its last step, which asks for a new
-// capture. Plan.UpToNextCapture may end it earlier.
+// A plan has at most one fork, on whether old disks still exist: see planFork. The plan ends with
+// that fork, or with the stage that repairs an outage. The remaining goals are assigned to the last
+// step, which asks for a new capture. Plan.UpToNextCapture may end the plan earlier.
 //
-// While the status has health.StartUnsafe, the plan only preserves, and ends with ReadGuide.
+// While status has the condition health.StartUnsafe, the plan only preserves data, and ends with
+// the step ReadGuide.
 //
-// To include what the conditions of the cluster need, pass the result of Goals.
+// To include the repairs for the conditions of the cluster, pass the result of Goals.
 func NewPlan(status *health.Status, goals ...remedies.Goal) *Plan {
 	var advice actions.List
 	for _, goal := range goals {
@@ -88,8 +94,9 @@ func NewPlan(status *health.Status, goals ...remedies.Goal) *Plan {
 	return NewPlanUnder(FindProhibitions(status, advice), status, goals...)
 }
 
-// NewPlanUnder is like NewPlan for a capture on which rules have run. prohibitions is the result of
-// FindProhibitions, and so includes those of findings that have no goal.
+// NewPlanUnder is like NewPlan, but obeys the given prohibitions instead of deriving them from the
+// goals. Use it after rules have run, and pass the result of FindProhibitions: a finding can forbid
+// restarts even if it has no goal, for example because it is suppressed.
 func NewPlanUnder(prohibitions health.Prohibitions, status *health.Status, goals ...remedies.Goal) *Plan {
 	start := &run{model: capturedModel(status)}
 	start.model.prohibitions = func() health.Prohibitions { return prohibitions }
@@ -99,7 +106,8 @@ func NewPlanUnder(prohibitions health.Prohibitions, status *health.Status, goals
 	return plan
 }
 
-// planFrom plans all stages for start.goals. It also returns the run after the last numbered step.
+// planFrom plans all stages for start.goals, and leaves start unchanged. main is the state of the
+// run after the last numbered step.
 func planFrom(start *run) (plan *Plan, main *run) {
 	goals := start.goals
 	plan = &Plan{Steps: []actions.Step{}, parts: make([][]*placedStep, len(goals)), start: start}
@@ -115,7 +123,7 @@ func planFrom(start *run) (plan *Plan, main *run) {
 	plan.LaterSteps = plan.recordStage(remedies.Later, main.planStage(byStage[remedies.Later]))
 	for _, i := range byStage[remedies.Unnumbered] {
 		separate := main.clone()
-		if goals[i].IsAboutInput || AreIndependent(goals[i].Actions) { // neither the plan's end nor its fork applies
+		if goals[i].IsAboutInput || AreIndependent(goals[i].Actions) { // ignore the end of the plan, and its fork
 			separate.hasEnded = false
 			separate.model.earlyEnd = earlyEnd{}
 			separate.branch, separate.when = "", nil
@@ -152,8 +160,9 @@ func (p *Plan) recordStage(stage remedies.Stage, branches []*run) (steps []actio
 	return steps
 }
 
-// withOneTrim returns goals or, if the stage Repair trims logs, a copy in which it also has the goals
-// of the stage Later that need nothing but a trim. One step then serves them all.
+// withOneTrim lets one trim serve both errors and warnings. If a goal of the stage Repair trims
+// logs, it returns a copy of goals in which each goal of the stage Later that consists only of a
+// trim is moved to the stage Repair. Otherwise it returns goals.
 func withOneTrim(goals []remedies.Goal) []remedies.Goal {
 	repairTrims := func(goal remedies.Goal) bool {
 		return goal.Stage == remedies.Repair && goal.Actions.Has(actions.TrimLogs)
@@ -169,8 +178,9 @@ func withOneTrim(goals []remedies.Goal) []remedies.Goal {
 	})
 }
 
-// withExclusiveActions returns goals, or, if one of them has an exclusive action, a copy in which
-// all have the actions of that goal.
+// withExclusiveActions keeps all other steps out of a plan that has an exclusive action (see
+// definition.isExclusive). If a numbered goal contains such an action, it replaces every goal by
+// one with the actions of the first such goal. Otherwise it returns goals.
 func withExclusiveActions(goals []remedies.Goal) []remedies.Goal {
 	isExclusive := func(action actions.Action) bool { return definitionOf(action.Kind).isExclusive }
 	i := slices.IndexFunc(goals, func(goal remedies.Goal) bool {
@@ -186,18 +196,21 @@ func withExclusiveActions(goals []remedies.Goal) []remedies.Goal {
 // simulated one. The result is never nil.
 func Steps(status *health.Status) []actions.Step { return NewPlan(status, Goals(status)...).Steps }
 
-// Goals returns the remedies for the conditions of status: one goal for each, in their order.
+// Goals returns one goal for each condition of status, in the order of the conditions. Each goal
+// contains the actions that remedy its condition.
 func Goals(status *health.Status) []remedies.Goal {
 	return remedies.ForConditions(status, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
 }
 
-// GoalsBeforeRemoval returns the part of Goals that must be reached before the leaving nodes are
-// removed, which may require restarts of other nodes: ruling out a network partition, repairing the
-// nodes that stay, and saving what only their replicas have.
+// GoalsBeforeRemoval returns the result of Goals, reduced to the actions that must be done before
+// the nodes in leaving are removed. A removal may require restarts of other nodes, so these actions
+// rule out a network partition, repair the nodes that stay, and save the records that only their
+// replicas have.
 //
-// A metadata server on standby is repaired even if it is the one leaving. The others cannot restart
-// without its vote, and it would join again after being taken out of the store. A node that
-// runs another cluster is stopped in any case, because the commands could reach that cluster.
+// A metadata server on standby is repaired even if it is leaving. The other nodes cannot restart
+// without its vote, and it would join again after being taken out of the metadata store. A node
+// that runs another cluster is always stopped, because the commands could otherwise reach that
+// cluster.
 func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals []remedies.Goal) {
 	for _, goal := range Goals(status) {
 		mustPrecede := func(action actions.Action) bool {
@@ -260,7 +273,8 @@ func mergeActions(same actions.List) actions.Action {
 	var allLogs, allPartitions bool
 	for i := range same {
 		args := &same[i].Args
-		// Each finding of a fault has the action of that fault, with all its nodes.
+		// All findings of one fault repeat the same action with the same nodes, so skip a list that
+		// equals the previous one.
 		if i == 0 || !slices.Equal(args.Nodes, same[i-1].Args.Nodes) {
 			merged.Args.Nodes = append(merged.Args.Nodes, args.Nodes...)
 		}

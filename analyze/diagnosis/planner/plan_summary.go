@@ -12,19 +12,22 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// An aim is what steps achieve. It gives them the title under which a report prints them.
+// An aim is the purpose of a group of steps. It provides the title under which a report prints
+// them.
 type aim struct {
 	// title is an instruction without a period. {} stands for the nodes of the steps.
 	title message.Template
-	// kinds have the aim, and so do the actions of phases that no aim lists by kind.
+	// kinds are the actions that have this aim. An action that no aim lists in kinds gets the aim that
+	// lists its phase.
 	kinds  []actions.Kind
 	phases []phase
 	// standsApart is true if the steps never share a title with steps of another aim.
 	standsApart bool
 }
 
-// aims has an entry for every action. Where consecutive steps repair the same problems, the first
-// of their aims in this list gives the title, so an end precedes the means to it.
+// aims provides an aim for every action. Consecutive steps that repair the same problems share a
+// title, that of whichever of their aims comes first in this list. A purpose is therefore listed
+// before the aims that only serve it.
 var aims = []aim{
 	{title: "Check the result", standsApart: true, kinds: []actions.Kind{actions.CheckAgain}},
 	{title: "Leave the rest for the next report", standsApart: true, phases: []phase{phaseRecapture}},
@@ -106,8 +109,9 @@ func aimOf(step actions.Step) int {
 	return slices.IndexFunc(aims, func(a aim) bool { return slices.Contains(a.phases, own) })
 }
 
-// NameGoals sets the Goal of each of steps, which are consecutive steps of a plan, and have their
-// Problems. Neighbours that repair the same problems get the same goal.
+// NameGoals sets Step.Goal, the title under which a report prints a step. steps must be consecutive
+// steps of a plan, with their Problems set. Adjacent steps that repair the same problems in the
+// same branch share a title, unless their aims are unrelated (see haveOneGoal).
 func NameGoals(steps []actions.Step) {
 	for _, shared := range lists.Runs(steps, haveOneGoal) {
 		title := goalTitle(shared)
@@ -124,7 +128,8 @@ func haveOneGoal(a, b actions.Step) bool {
 	return a.Branch == b.Branch && slices.Equal(a.Problems, b.Problems) && !standApart
 }
 
-// goalTitle returns the title of the main aim of steps, of which there must be at least one.
+// goalTitle returns the title for a non-empty group of steps: that of their first aim in the list
+// aims, filled in with the nodes of the steps that have this aim.
 func goalTitle(steps []actions.Step) string {
 	main := slices.Min(lists.Map(steps, aimOf))
 	var nodes []cluster.NodeID
@@ -139,8 +144,8 @@ func goalTitle(steps []actions.Step) string {
 	return message.New(aims[main].title, nodes).String()
 }
 
-// TitleOf returns what step achieves on its own, as an instruction without a period. It names the
-// step for a reader who has another plan, in which the numbers differ.
+// TitleOf returns the title of step on its own, as an instruction without a period. Use it to refer
+// to a step if the reader may have another plan, in which the steps are numbered differently.
 func TitleOf(step actions.Step) string { return goalTitle([]actions.Step{step}) }
 
 // NodesOf returns the nodes that step acts on, or brings back.
@@ -154,39 +159,43 @@ func NodesOf(step actions.Step) []cluster.NodeID {
 	return step.Args.Nodes
 }
 
-// The rest of this file decides which plans a short report may leave out, and words what stands for
-// them.
+// The rest of this file decides which plans a short report may leave out, and produces the summary
+// that replaces them.
 
-// An omission says when a short report may leave out the step for an action. An entry of the
-// catalog that sets one promises that the step is not urgent, and that Safeguards has all that
-// must not be done before it.
+// An omission determines when a short report may leave out the step for an action. A catalog entry
+// may set one only if its step is not urgent, and if Safeguards covers everything that the operator
+// must avoid before the step.
 type omission int
 
 const (
 	neverOmitted omission = iota
-	// omittedAsRepair is for the repairs that a summary is about.
+	// omittedAsRepair is for a main repair. A plan is summarized only if it contains one.
 	omittedAsRepair
-	// omittedWithRepair is for a step that accompanies such a repair. Without one, it is printed.
+	// omittedWithRepair is for a step that accompanies a main repair. In a plan without such a repair,
+	// the step is printed.
 	omittedWithRepair
 )
 
-// isOmissible returns the value of IsOmissible for the step of action. A finding's own wording
-// may forbid something that the catalog does not know.
+// isOmissible reports whether a short report may leave out the step for action. That is never the
+// case if the action has wording of its own, which may forbid something that the catalog does not
+// know of.
 func (d *definition) isOmissible(action *actions.Action) bool {
 	return d.omission != neverOmitted && !action.IsWorded()
 }
 
-// CanSummarize reports whether a report may replace steps, which are a whole plan, by the result of
-// Summarize. No step is left out without the others, because its checks guard the later ones too.
+// CanSummarize reports whether a report may print the result of Summarize instead of the given
+// steps, which must be a whole plan. Every step must be omissible, and at least one must be a main
+// repair. A plan is never left out in part, because the checks of a step also guard the later
+// steps.
 func CanSummarize(steps []actions.Step) bool {
 	isRepair := func(step actions.Step) bool { return definitionOf(step.Action).omission == omittedAsRepair }
 	return slices.ContainsFunc(steps, isRepair) &&
 		lists.All(steps, func(step actions.Step) bool { return step.IsOmissible })
 }
 
-// Summarize returns one sentence that names the goals of steps, which must have passed NameGoals.
-// Of a fork it has only the question, because "bring N4 back" would invite a start without its
-// checks.
+// Summarize returns a short text that lists the titles of the given steps in order. NameGoals must
+// have set these titles. For a fork, the text only states that the repair depends on whether the
+// old disks exist, because a title such as "bring N4 back" would invite a start without its checks.
 func Summarize(steps []actions.Step) string {
 	var goals []string
 	var disks []cluster.NodeID

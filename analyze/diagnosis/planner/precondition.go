@@ -19,8 +19,8 @@ import (
 type precondition struct {
 	holds func(model *model, args message.Args) sim.Tristate
 	// establish returns the actions that make a failed precondition hold, or none if no repair is
-	// known. The plan drops them if it still fails after their effects. If establish is nil, a failed
-	// precondition withholds the step.
+	// known. If the precondition still fails after their effects, the planner discards these actions
+	// and withholds the step. If establish is nil, the step is withheld at once.
 	establish func(model *model, args message.Args) actions.List
 	// check is what the step has the operator confirm if holds returns Unknown.
 	check actions.Check
@@ -33,18 +33,21 @@ type precondition struct {
 	// blockedLogs, if not nil, returns the logs for which the precondition fails. The others can go
 	// ahead.
 	blockedLogs func(model *model, args message.Args) []cluster.LogID
-	// mayPass is true if other steps can remove the cause, although the model does not show
-	// that. The plan then asks for a new capture, and does not say that no repair is known.
+	// mayPass is true if other steps may remove the cause of a failure, although the model cannot
+	// predict that. The refusal then asks for a new capture, instead of stating that no repair is
+	// known.
 	mayPass bool
-	// harm is the obstacle of the Objection if the precondition fails, unless that is
-	// health.FailedPrecondition.
+	// harm is the Objection.Obstacle to report if the precondition fails. If it is not set, the method
+	// objection chooses health.FailedPrecondition or health.MissingEvidence.
 	harm health.Obstacle
-	// failsOnDoubt, if not nil, reports whether the failed precondition only lacks evidence.
+	// failsOnDoubt, if not nil, reports whether the precondition fails only because the capture lacks
+	// evidence. An Objection then has the obstacle health.MissingEvidence.
 	failsOnDoubt func(model *model) bool
 }
 
-// preconditions returns those that the entry lists, and those that follow from what the action
-// does, so that no entry can omit them.
+// preconditions returns all preconditions of the action, in the order in which they are evaluated.
+// Besides d.requires, these are the general ones that follow from what the action does. They are
+// added here so that no entry can forget them.
 func (d *definition) preconditions() []*precondition {
 	all := d.requires
 	if d.starts != noServer || d.takesDown == stopsNodes {
@@ -121,7 +124,7 @@ func (p *precondition) unrepaired(model *model, args message.Args) *actions.Acti
 	if p.blockedLogs != nil {
 		action.Args.Logs = p.blockedLogs(model, args)
 	}
-	// A node that is still starting may remove any cause, and so may a repair that was not
+	// A node that is still starting may remove the cause of any failure. So may a repair that was not
 	// simulated.
 	if p.mayPass || model.hasDone(actions.AwaitStartup) || model.isMakingRoom() || model.budget.IsSpent() {
 		action.Kind = actions.CaptureAgain
@@ -136,13 +139,15 @@ func requires(all ...*precondition) []*precondition { return all }
 var restartPreconditions = requires(
 	livenessIsKnown, restartIsAllowed, snapshotsMatchLogs, peersAreStarted, logsHaveLeftExcludedNodes)
 
-// says returns a refusal that is a constant sentence about the arguments of the step.
+// says returns a function for precondition.refusal that fills in the given sentence with the
+// arguments of the step.
 func says(sentence message.Template) func(*model, message.Args) message.Message {
 	return func(_ *model, args message.Args) message.Message { return args.Expand(sentence) }
 }
 
-// establishedBy returns the precondition that holds once remaining returns no action. Those actions
-// establish it.
+// establishedBy builds a precondition from a function that returns the actions still needed before
+// a step. The precondition holds if remaining returns no action. Otherwise it fails, and the
+// returned actions establish it. It is never unknown.
 func establishedBy(refusal message.Template, remaining func(*model, message.Args) actions.List) *precondition {
 	return &precondition{
 		holds: func(model *model, args message.Args) sim.Tristate {
@@ -240,7 +245,8 @@ var hasDrainCommands = &precondition{
 }
 
 // metadataIsIntact requires that nodes_config and bifrost_config have no defect. Every other
-// precondition reads these documents, and an unreadable value may be the one that rules a step out.
+// precondition reads these documents, and an unreadable value could hide the reason why a step is
+// unsafe.
 var metadataIsIntact = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(!model.capture().HasDamagedTopology())
@@ -248,8 +254,9 @@ var metadataIsIntact = &precondition{
 	instead: func(*model, message.Args) actions.Action { return actions.Action{Kind: actions.CaptureNodesets} },
 }
 
-// lostMembers returns, in ascending order, the members of untrimmed segments whose copies are out
-// of reach. It needs no assessment, and includes the malformed segments.
+// lostMembers returns, in ascending order, the members of untrimmed segments whose copies are gone,
+// or are no longer read by Restate. It also works if the cluster was not assessed, and includes the
+// members of malformed segments.
 func (m *model) lostMembers() []cluster.NodeID {
 	nodes := m.nodes()
 	index := noderefs.FindIncludingMalformed(m.capture().Snapshot, func(id cluster.NodeID) bool {
@@ -268,15 +275,18 @@ func (m *model) stoppedWithoutData() []cluster.NodeID {
 
 // The remaining preconditions keep a step from putting foreign or old state into service.
 
-// clusterMayChange requires that no node may have foreign data, and that no partition lacks its
-// log. Almost any change can start a replica or seal a log, which makes either fault permanent.
+// clusterMayChange requires that no node may have foreign data, and that no finding forbids all
+// changes, as one does if a partition lacks its log. Almost any change can start a replica or seal
+// a log, which would make either fault permanent.
 var clusterMayChange = &precondition{
 	holds:   func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.blockingRepairs()) == 0) },
 	instead: func(model *model, _ message.Args) actions.Action { return model.blockingRepairs()[0] },
 	harm:    health.FailedPrecondition,
 }
 
-// blockingRepairs returns the actions for a fault that fails clusterMayChange, or nil.
+// blockingRepairs returns the actions for the first fault that makes clusterMayChange fail: foreign
+// data, a prohibition of all changes, or nodes that disagree with the log metadata about a
+// sequencer. It returns nil if there is no such fault.
 func (m *model) blockingRepairs() actions.List {
 	if list := remedies.ForeignDataActions(m.status); len(list) > 0 {
 		return list
@@ -286,13 +296,14 @@ func (m *model) blockingRepairs() actions.List {
 			return p.Repairs
 		}
 	}
-	// All these members may be foreign.
+	// The members that dispute the sequencer may all have foreign data.
 	return actions.CompareLogMetadata.UnlessEmpty(message.Nodes(m.status.NodesWith(health.SequencerDisputed)...))
 }
 
-// noReplicaIsAhead requires that no replica is ahead of its log. Any partition can move to a worker
-// that becomes active. Measured with Restate 1.8.1: a recalled worker led two such partitions, and
-// served them without 7 of 56 acknowledged writes.
+// noReplicaIsAhead requires that no replica, of any partition, has applied records that its log
+// lacks. It guards the reactivation of a worker, to which Restate can move any partition. Measured
+// with Restate 1.8.1: a reactivated worker led two such partitions, and served them without 7 of 56
+// acknowledged writes.
 var noReplicaIsAhead = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(!model.status.Evidence().Durability.HasParkedReplica)

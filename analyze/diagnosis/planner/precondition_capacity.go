@@ -38,21 +38,26 @@ func (m *model) logServerShortage(args message.Args) *remedies.Shortage {
 	})
 }
 
-// newSegmentsAreWritable requires a write quorum in the segments with which Args.Logs change to
-// Args.Replication, or else to the default. Restate selects members whether or not they are up: on
-// 1.7.12 and 1.8.1, a change to three copies stopped all logs while one of three nodes was down.
+// newSegmentsAreWritable requires that a change of the replication leaves Args.Logs with a write
+// quorum in their new segments. The new replication is Args.Replication, or else the cluster's
+// default. Restate selects members whether or not they are up: on 1.7.12 and 1.8.1, a change to
+// three copies stopped all logs while one of three nodes was down.
 var newSegmentsAreWritable = newSegmentsPrecondition((*sim.Scenario).MayStopLogsWith,
 	"With the new replication, logs could stop taking writes, "+
 		"because Restate also selects log servers that do not respond.")
 
-// newSegmentsCanBeSealed requires that the next leader can seal those segments, unless their logs
-// have stopped already. On Restate 1.7.12, a change to one copy with one of three nodes down stopped
-// two of four partitions until that node returned.
+// newSegmentsCanBeSealed requires that the next leader can seal the new segments that Args.Logs get
+// with a change of the replication. Logs that already take no writes are exempt. On Restate 1.7.12,
+// a change to one copy with one of three nodes down stopped two of four partitions until that node
+// returned.
 var newSegmentsCanBeSealed = newSegmentsPrecondition((*sim.Scenario).MayBlockSealsWith,
 	"With the new replication, the next change of a leader could stop its partition: "+
 		"Restate also selects log servers that do not respond, and could not seal the new segments without them.")
 
-// newSegmentsPrecondition returns the precondition that mayFail is false in every scenario.
+// newSegmentsPrecondition returns a precondition for a step that changes the replication of logs.
+// It holds if the replication does not change, or if the cluster was not assessed. Otherwise it
+// fails if mayFail is true in some scenario of the model. It is unknown if the capture has no
+// liveness data, or if mayFail is true only in a scenario of the captured cluster.
 func newSegmentsPrecondition(
 	mayFail func(s *sim.Scenario, replication cluster.Replication, logs []cluster.LogID, drained []cluster.NodeID) bool,
 	refusal message.Template,
@@ -75,9 +80,10 @@ func newSegmentsPrecondition(
 	return &precondition{holds: holds, check: actions.NodesAreUp, refusal: says(refusal), mayPass: true}
 }
 
-// clusterIsIntended requires that an export does not look like that of a cluster which an emptied node
-// has provisioned for itself. A lower replication would put that cluster into service, or else reach
-// the real cluster, because the command has no address.
+// clusterIsIntended requires that the capture does not look like an accidental cluster, which a
+// node with an empty disk has provisioned for itself. It fails for one node and no log, unless the
+// capture is a full one. A command that lowers the replication would put the accidental cluster
+// into service. Or it would reach the real cluster, because the command specifies no address.
 var clusterIsIntended = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		nodes, logs := model.nodes(), model.capture().Logs
@@ -91,8 +97,9 @@ var clusterIsIntended = &precondition{
 	},
 }
 
-// newReplicationOf returns the default replication if the open segment of one of logs has another,
-// and otherwise the zero value. An empty list means all logs.
+// newReplicationOf returns the replication to which a reconfiguration would change the given logs.
+// That is the default replication, if the open segment of one of them has a different one and no
+// step has moved that log. Otherwise it returns the zero value. An empty list means all logs.
 func (m *model) newReplicationOf(logs []cluster.LogID) cluster.Replication {
 	wanted := cmp.Or(m.logReplication, m.capture().Logs.ReplicatedProvider().Replication)
 	outdated := m.logsWithOpenSegment(func(open *snapshots.Segment) bool { return open.Placement.Replication != wanted })
@@ -102,8 +109,9 @@ func (m *model) newReplicationOf(logs []cluster.LogID) cluster.Replication {
 	return cluster.Replication{}
 }
 
-// moveRemainingLogs returns the action for the logs that do not follow a raised replication by
-// themselves. before is the model before the raise.
+// moveRemainingLogs returns the action that moves the logs which Restate does not move by itself
+// after the replication is raised to Args.Replication. It returns nil if there are none. before is
+// the model before the raise.
 func moveRemainingLogs(before *model, args message.Args) actions.List {
 	after := *before
 	changesLogReplication(&after, args)
@@ -111,8 +119,10 @@ func moveRemainingLogs(before *model, args message.Args) actions.List {
 	return actions.MoveLogWrites.UnlessEmpty(message.Logs(after.logsWithOpenSegment(isWeaker)...))
 }
 
-// lowersPartitionReplication reports whether the capture shows that replication would lower a factor
-// of the partitions. A table without a factor has the former default, a replica on every worker.
+// lowersPartitionReplication reports whether setting the partition replication to the given value
+// would lower it in some scope (node, zone or region). A partition table without a factor has the
+// former default, a replica on every worker, which any value counts as lowering. The result is
+// false if the table was not captured.
 func (m *model) lowersPartitionReplication(replication cluster.Replication) bool {
 	table := m.capture().Partitions
 	return table != nil && (table.Replication.Copies() == 0 || replication.IsWeakerThan(table.Replication))
@@ -141,8 +151,8 @@ var newReplicasKeepWrites = &precondition{
 
 // newReplicaLosesWrites reports whether a new replica of some partition would start from a snapshot
 // that does not belong to its log, and so lack acknowledged writes. If the logs changed during the
-// capture, the rules leave that undecided. This function still returns true, because a gate must
-// not agree while in doubt.
+// capture, the rules leave such a snapshot undecided. This function still returns true for it,
+// because a gate must not allow a change while in doubt.
 func (m *model) newReplicaLosesWrites() bool {
 	capture := m.capture()
 	isBeyondSeal := func(latest *repository.LatestSnapshot) bool {
@@ -154,9 +164,9 @@ func (m *model) newReplicaLosesWrites() bool {
 	return m.isAssessed() && len(m.snapshotsAhead()) > 0
 }
 
-// storeIsRepaired requires that the plan has repaired every defect of the metadata store, before it
-// changes the configuration of the whole cluster. Leaders and replicas then start again from what
-// the store holds, whichever document is defective.
+// storeIsRepaired requires that earlier steps have repaired every defect of the metadata store. It
+// guards the steps that change the configuration of the whole cluster. After such a change, leaders
+// and replicas start again from the contents of the store, so a defect in any document matters.
 var storeIsRepaired = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(len(model.pending(remedies.StoreRepairs(model.status, model.status.StoreDefects))) == 0)
@@ -285,14 +295,16 @@ var partitionsCanBeRebuilt = &precondition{
 	failsOnDoubt: (*model).mayRebuildAllPartitions,
 }
 
-// mayRebuildAllPartitions reports whether no partition is known to be impossible to rebuild.
+// mayRebuildAllPartitions reports whether a new replica might be built for every partition. It is
+// false only if the capture proves that this is impossible for some partition.
 func (m *model) mayRebuildAllPartitions() bool {
 	isBeyondRebuild := func(p *durability.Partition) bool { return p.CanRebuild() == sim.No }
 	return len(m.status.Evidence().Durability.PartitionsWhere(isBeyondRebuild)) == 0
 }
 
-// sparesAreReady requires that no partition waits for a spare replica on a node other than
-// Args.Nodes. A draining worker gives up its replica before the new one has started.
+// sparesAreReady requires that the replicas which may have to take over from Args.Nodes have caught
+// up, or that a step has waited for them. A draining worker gives up its replica before the new one
+// has started.
 var sparesAreReady = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(len(model.partitionsAwaitingSpare(args.Nodes)) == 0 || model.hasDone(actions.AwaitActiveReplicas))
@@ -303,9 +315,10 @@ var sparesAreReady = &precondition{
 	refusal: says("No replica may be moved while others are catching up."),
 }
 
-// partitionsAwaitingSpare returns the partitions that need a spare on a node other than nodes to
-// catch up. A replica that is not active counts only if the cluster needs no repair, because it may
-// be waiting for that repair.
+// partitionsAwaitingSpare returns, in ascending order, the partitions with a replica that may have
+// to take over when the given nodes are drained, but is not ready yet. A replica that is not active
+// counts only if the cluster is merely recovering from a restart. Otherwise that replica may be
+// waiting for a repair.
 func (m *model) partitionsAwaitingSpare(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
 	isRecovering := m.status.MustWait()
 	for _, spare := range m.status.AwaitedSpares(health.Drain, nodes...) {

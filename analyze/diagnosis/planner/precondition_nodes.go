@@ -38,8 +38,9 @@ func (m *model) unsteadyLogServers(except []cluster.NodeID) []cluster.NodeID {
 	return lists.Filter(ids, func(id cluster.NodeID) bool { return !m.hasTakenID(id) })
 }
 
-// volumesAreIdentified requires that a captured server log, or else the operator, has confirmed that
-// Args.Nodes exit on the volumes of removed nodes. The metadata only suggests it.
+// volumesAreIdentified requires confirmation that Args.Nodes exit because they use the volumes of
+// removed nodes, which the metadata only suggests. It holds if the captured server logs contain an
+// exit error for each node, or after a step in which the operator checks the cause.
 var volumesAreIdentified = establishedBy("The capture does not show why {nodes} {is|are} down.",
 	func(model *model, args message.Args) actions.List {
 		isLogged := func(id cluster.NodeID) bool { return model.capture().ExitError(id) != nil }
@@ -135,8 +136,9 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 // maxRestored limits the missing nodes that restoreEnough considers.
 const maxRestored = 16
 
-// restoreEnough returns the actions that bring back as few of candidates as make suffices true, by
-// the least drastic remedies. It returns nil if not even all of them suffice.
+// restoreEnough returns the actions that bring back enough of the candidates for the function
+// suffices to return true. It includes the candidates that only need a repair or a start, and of
+// the others only those that are needed. It returns nil if the candidates do not suffice.
 func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) actions.List {
 	chosen := lists.Filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
 	slices.SortStableFunc(chosen, func(a, b cluster.NodeID) int { return cmp.Compare(m.remedyFor(a), m.remedyFor(b)) })
@@ -178,13 +180,15 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 		actions.StartEmpty.UnlessEmpty(message.Nodes(with(emptyNode)...)))
 }
 
-// A supervisor, such as a kubelet or systemd, starts a node that has exited at any moment between
-// two steps. A node therefore stays down only after a step that keeps it stopped, and the command
-// that allows a start is itself that start. Measured with Restate 1.7.12 and 1.8.1: even a start
-// that fails can undo the removal of the node from the metadata store.
+// The next preconditions take supervisors into account. A supervisor, such as a kubelet or systemd,
+// may start a node that has exited at any moment between two steps. A node therefore stays down
+// only after a step that keeps it stopped, and a command that allows a node to start must be
+// treated as its start. Measured with Restate 1.7.12 and 1.8.1: even a start that fails can undo
+// the removal of the node from the metadata store.
 
-// stepIsDone returns the precondition that a step of the given kind has covered Args.Nodes.
-// covered returns the nodes that such steps have covered so far.
+// stepIsDone returns the precondition that a step of the given kind was taken for each of
+// Args.Nodes. It is established by such a step for the remaining nodes. covered returns the nodes
+// for which the model has recorded the step.
 func stepIsDone(kind actions.Kind, covered func(*model) []cluster.NodeID) *precondition {
 	return establishedBy("No step prepares {nodes} for a change of the disk.",
 		func(model *model, args message.Args) actions.List {
@@ -193,17 +197,21 @@ func stepIsDone(kind actions.Kind, covered func(*model) []cluster.NodeID) *preco
 }
 
 var (
-	// nodesStayStopped requires that nothing starts Args.Nodes.
+	// nodesStayStopped requires that a step has told the operator to keep Args.Nodes stopped, so that
+	// no supervisor starts them.
 	nodesStayStopped = stepIsDone(actions.KeepStopped, func(m *model) []cluster.NodeID { return m.keptStopped })
-	// volumesAreInspected is nodesStayStopped, except for the nodes whose volumes are wholly new.
+	// volumesAreInspected requires that a step has told the operator to inspect the volumes of
+	// Args.Nodes, and to keep each node stopped unless its volume is wholly new.
 	volumesAreInspected = stepIsDone(actions.InspectVolume, func(m *model) []cluster.NodeID { return m.inspected })
-	// disksAreEmpty requires that nothing is left of the old data directories of Args.Nodes. Once a
-	// node may start, its directory can have new copies and a new vote, and must stay as it is.
+	// disksAreEmpty requires that a step has moved the old data directories of Args.Nodes aside. That
+	// must happen before a node is allowed to start. Afterwards its directory can contain new copies
+	// and a new metadata vote, and must stay as it is.
 	disksAreEmpty = stepIsDone(actions.MoveDataAside, func(m *model) []cluster.NodeID { return m.movedAside })
 )
 
-// noOtherClusterRuns requires that none of Args.Nodes may still run a cluster of its own. Its volume
-// would pass for a new one, and a start would only bring that cluster back.
+// noOtherClusterRuns requires a step SetAsideOtherCluster for each of Args.Nodes at whose address a
+// server of another cluster responds. That server may be the node itself, running a cluster of its
+// own. Its volume would be mistaken for a new one, and a start would only bring that cluster back.
 var noOtherClusterRuns = establishedBy("No step separates {nodes} from the other cluster.",
 	func(model *model, args message.Args) actions.List {
 		pending := lists.Without(model.status.HeldByOtherCluster(args.Nodes), model.leftOtherCluster)
@@ -226,8 +234,9 @@ func movesDataAside(model *model, args message.Args) {
 	model.movedAside = lists.SortedUnion(model.movedAside, args.Nodes)
 }
 
-// varyRemoveNodes has the operator keep the nodes down that no step has stopped. It sends the command
-// to a node that stays, because the default address may be that of a stopped one.
+// varyRemoveNodes adds a check that nothing starts the nodes again, unless earlier steps keep all
+// of them stopped. It also sends the command to a node that stays, because the default address may
+// be that of a stopped node.
 func varyRemoveNodes(entry *definition, model *model, args *message.Args) message.Message {
 	if !lists.IsSubset(args.Nodes, model.keptStopped) {
 		entry.addOwnCheck(checkTemplate{
@@ -241,8 +250,8 @@ func varyRemoveNodes(entry *definition, model *model, args *message.Args) messag
 	return nil
 }
 
-// addKubernetesGuide adds a reference to the guide for StatefulSets to the first of steps that
-// starts, stops or holds back nodes. It reports whether there is such a step.
+// addKubernetesGuide appends a reference to the guide to Kubernetes to the first of the given steps
+// that starts or stops nodes, or keeps them from starting. It reports whether there is such a step.
 func addKubernetesGuide(steps []*placedStep) bool {
 	i := slices.IndexFunc(steps, func(step *placedStep) bool {
 		entry := definitionOf(step.Action)

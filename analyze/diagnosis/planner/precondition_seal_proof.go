@@ -13,13 +13,15 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// This file keeps the steps of a plan from leading to a seal that drops acknowledged records. No
-// step may expose a log (see health.Status.ExposedLogs), or take down the sequencer that covers an
-// exposed one. If the captured cluster has an exposed log without a sequencer, preservingPart
-// limits the whole plan instead. Empty disks have a stricter rule, emptyStartIsSafe.
+// This file keeps the steps of a plan from causing a seal that drops acknowledged records. No step
+// may make a log exposed (see health.Status.ExposedLogs), or take down the sequencer of a log that
+// is exposed already. If the captured cluster has an exposed log whose sequencer is not running,
+// preservingPart limits the whole plan instead. Starts with an empty disk have a stricter rule,
+// emptyStartIsSafe.
 
-// nodesetsAreKnown requires that the capture shows every segment that may need the disks of
-// Args.Nodes.
+// nodesetsAreKnown requires that the nodesets of all segments were read, because an unread segment
+// may need the disks of Args.Nodes. Otherwise the plan asks for a complete capture instead of the
+// step.
 var nodesetsAreKnown = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate { return yesIf(model.status.ShowsAllNodesets()) },
 	instead: func(_ *model, args message.Args) actions.Action {
@@ -27,8 +29,11 @@ var nodesetsAreKnown = &precondition{
 	},
 }
 
-// proofIsPossible requires all nodesets once one of them is known to have an absent or disabled
-// member. The unread ones probably have it too, and may be exposed, or name it as their sequencer.
+// proofIsPossible requires enough evidence to prove that a seal would lose no acknowledged record.
+// It fails if some nodesets were not read, and a known nodeset has a member whose records a seal
+// may miss, such as an absent or disabled one (see health.Status.ExcludedMembers). The unread
+// segments probably have that member too. They may be exposed, or have the member as their
+// sequencer.
 var proofIsPossible = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(model.status.ShowsAllNodesets() || len(model.status.ExcludedMembers()) == 0)
@@ -38,8 +43,9 @@ var proofIsPossible = &precondition{
 	},
 }
 
-// varyCaptureNodesets says why steps are missing if the metadata is damaged, or if the input has
-// several captures. It does not ask for a full capture if the input is one.
+// varyCaptureNodesets adapts the step CaptureNodesets to the reason why other steps are withheld:
+// missing nodesets, damaged metadata, or several captures in the input. It asks for a full capture
+// only if the input is not already one.
 func varyCaptureNodesets(entry *definition, model *model, args *message.Args) message.Message {
 	if lists.IsSubset(args.Nodes, model.disksAtStake().owners) { // the safeguards protect these nodes
 		entry.do = "A part of the metadata is missing or not understood, so any log segment may need {nodes}."
@@ -48,7 +54,7 @@ func varyCaptureNodesets(entry *definition, model *model, args *message.Args) me
 	if model.capture().HasDamagedTopology() {
 		entry.do = "The steps that change the cluster are left out, because a part of the metadata is damaged or " +
 			"not understood."
-		entry.warning = "" // see Safeguards
+		entry.warning = "" // Safeguards already returns the warnings for damaged metadata
 	}
 	if model.hasSeveralCaptures() {
 		entry.do = "The steps depend on which capture is current."
@@ -63,8 +69,10 @@ func varyCaptureNodesets(entry *definition, model *model, args *message.Args) me
 	return message.New("Check complete exports of nodes_config and bifrost_config together, or a full capture.")
 }
 
-// hasSeveralCaptures reports whether the nodes and the logs of an export were read completely, but the
-// input has another capture, or another copy of one of these documents.
+// hasSeveralCaptures reports whether the input is ambiguous, rather than incomplete. That is the
+// case if an export has an intact nodes_config and bifrost_config, but the input also contains a
+// differing copy of one of them, or a file that may be another capture. It is false for a full
+// capture.
 func (m *model) hasSeveralCaptures() bool {
 	s := m.capture()
 	if m.status.IsFullCapture() || s.HasDamagedTopology() ||
@@ -78,8 +86,9 @@ func (m *model) hasSeveralCaptures() bool {
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.MayBeCapture })
 }
 
-// removalIsSafe requires that no log is exposed by the removal of Args.Nodes. A running sequencer is
-// not accepted as the proof, because the logs can move first.
+// removalIsSafe requires that no open segment with one of Args.Nodes as a member is exposed once
+// those nodes are removed. It is established by moving the logs. A running sequencer does not make
+// the removal acceptable, because the logs can be moved first.
 var removalIsSafe = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(len(model.logsExposedByRemoval(args.Nodes)) == 0)
@@ -92,16 +101,18 @@ var removalIsSafe = &precondition{
 	},
 }
 
-// logsExposedByRemoval returns, in ascending order, the logs that no step has moved off the nodes
-// ids, and that are exposed once these are removed.
+// logsExposedByRemoval returns, in ascending order, the logs that would be exposed after the
+// removal of the given nodes, and whose open segments have one of them as a member. It skips the
+// logs that a step is certain to have sealed.
 func (m *model) logsExposedByRemoval(ids []cluster.NodeID) []cluster.LogID {
 	return lists.Filter(m.status.ExposedLogs(ids...), func(log cluster.LogID) bool {
 		return !m.sealed.includes(log) && lists.Overlap(m.status.LatestSegment(log).Placement.Nodeset, ids)
 	})
 }
 
-// forbidShortSeal returns the action that states prohibition, in place of a step after which
-// Restate could seal logs too early.
+// forbidShortSeal returns the action that replaces a step after which Restate could seal the given
+// logs before their last acknowledged record. prohibition is its instruction, which tells the
+// operator what not to do.
 func forbidShortSeal(prohibition message.Message, logs []cluster.LogID) actions.Action {
 	return actions.Action{
 		Kind: actions.NoKnownRepair,
@@ -114,8 +125,8 @@ func forbidShortSeal(prohibition message.Message, logs []cluster.LogID) actions.
 	}
 }
 
-// moveNow returns the action that gives logs a new segment, or nil if that would need other steps
-// first.
+// moveNow returns the action that gives the given logs a new segment. It returns nil if a
+// precondition of that action fails in the model, or if logs is empty.
 func (m *model) moveNow(logs []cluster.LogID) actions.List {
 	if definitionOf(actions.MoveLogWrites).firstFailed(m, message.Logs(logs...)) != nil {
 		return nil
@@ -123,8 +134,10 @@ func (m *model) moveNow(logs []cluster.LogID) actions.List {
 	return actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...))
 }
 
-// sequencersAreSpared requires that no log depends on its sequencer any more, unless all of Args.Nodes
-// were already down in the capture. An empty list means any node.
+// sequencersAreSpared keeps a step from taking down a node while a log depends on its running
+// sequencer. It requires that all covered logs have been moved, wherever their sequencers run. It
+// also holds if all of Args.Nodes were already down in the capture. An empty Args.Nodes means any
+// node.
 var sequencersAreSpared = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		wereDown := len(args.Nodes) > 0 && !slices.ContainsFunc(args.Nodes, model.status.IsUp)
@@ -138,8 +151,10 @@ var sequencersAreSpared = &precondition{
 	},
 }
 
-// foreignNodesMayStop requires that no log depends on a sequencer on one of Args.Nodes. The others
-// are stopped all the same. While a start is unsafe, the prohibition of stops allows for any step.
+// foreignNodesMayStop requires that none of Args.Nodes, which have foreign data, runs the sequencer
+// of a covered log. If some do, the step is replaced by one that stops only the other nodes. If all
+// do, the plan says to keep them running for now. The precondition always holds while a start is
+// unsafe, because the warning against stops then makes an exception for the steps of the plan.
 var foreignNodesMayStop = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(model.isStartUnsafe() || !lists.Overlap(args.Nodes, model.neededSequencers()))
@@ -153,8 +168,9 @@ var foreignNodesMayStop = &precondition{
 	},
 }
 
-// stopsAreAllowed requires that no log depends on its sequencer, for a step that kills a process which
-// counts as down. The prohibition of stops has no exception for such a process.
+// stopsAreAllowed requires that all covered logs have been moved. It guards the step that kills a
+// process which counts as down but may be hung, because the prohibition of stops makes no exception
+// for such a process.
 var stopsAreAllowed = &precondition{
 	holds:   func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.coveredLogs()) == 0) },
 	refusal: says("The process on {any} may be hung, but no process may be killed before the logs have new segments."),
@@ -164,16 +180,19 @@ var stopsAreAllowed = &precondition{
 // neededSequencers returns, in ascending order, the nodes that run the sequencers of coveredLogs.
 func (m *model) neededSequencers() []cluster.NodeID { return m.status.SequencersOf(m.coveredLogs()) }
 
-// coveredLogs returns the logs of health.SequencerNeeded that no step has moved.
+// coveredLogs returns the logs that still depend on their running sequencers for a safe seal: those
+// of the condition health.SequencerNeeded that no step is certain to have sealed.
 func (m *model) coveredLogs() []cluster.LogID { return m.unmoved(m.status.CoveredLogs()) }
 
-// unmoved returns those of logs whose captured open segment no step is certain to have ended.
+// unmoved returns the given logs, without those whose captured open segment a step is certain to
+// have sealed.
 func (m *model) unmoved(logs []cluster.LogID) []cluster.LogID {
 	return lists.Filter(logs, func(id cluster.LogID) bool { return !m.sealed.includes(id) })
 }
 
-// isFirstToRestOnSequencers reports whether a step for entry is the first that is safe only while
-// some sequencers keep running.
+// isFirstToRestOnSequencers reports whether a step for entry would be the first in the plan that
+// may lead to a seal, and some logs are still covered. That step is safe only if their sequencers
+// are still running.
 func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 	mayLeadToSeal := func(kind actions.Kind) bool { return definitionOf(kind).mayLeadToSeal() }
 	return entry.mayLeadToSeal() && len(m.coveredLogs()) > 0 && !slices.ContainsFunc(m.actions, mayLeadToSeal)
@@ -193,8 +212,10 @@ const (
 
 func (m *model) isStartUnsafe() bool { return m.status.Has(health.StartUnsafe) }
 
-// withoutRecovery returns goals or, while a start is unsafe, a copy in which the guide takes the
-// place of every action that does more than preserve.
+// withoutRecovery returns goals unchanged, unless a start is unsafe. In that case it returns a copy
+// in which each goal keeps only the actions that preservingPart allows, and ends with ReadGuide.
+// Goals of the stage Repair also get the action PreserveCluster. A goal stays as it is if all its
+// actions are allowed and independent.
 func (m *model) withoutRecovery(goals []remedies.Goal) []remedies.Goal {
 	if !m.isStartUnsafe() {
 		return goals
@@ -216,10 +237,13 @@ func (m *model) withoutRecovery(goals []remedies.Goal) []remedies.Goal {
 	})
 }
 
-// preservingPart returns what is allowed of an action while a start is unsafe, or nil.
+// preservingPart returns the part of action that is allowed while a start is unsafe, or nil.
+// Actions that only preserve, and a NoKnownRepair that forbids restarts, are allowed in full.
+// CreateMissingSnapshots is allowed for the partitions with a running leader, provided that none of
+// its preconditions fails.
 func (m *model) preservingPart(action actions.Action) actions.List {
 	entry := definitionOf(action.Kind)
-	// This warning also rules out the procedures of the guide.
+	// Keep this warning, because it also applies to the procedures of the guide.
 	forbidsRestarts := entry.kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart
 	switch {
 	case forbidsRestarts, entry.onlyPreserves:
@@ -235,7 +259,8 @@ func (m *model) preservingPart(action actions.Action) actions.List {
 	return nil
 }
 
-// varyPreserveCluster makes an exception for the nodes that a step has stopped.
+// varyPreserveCluster says "the other running nodes" if an earlier step has taken nodes down, so
+// that the two steps do not contradict each other.
 func varyPreserveCluster(entry *definition, model *model, _ *message.Args) message.Message {
 	if model.hasRestarted {
 		entry.do = "Leave the other running nodes as they are. Do not let any node start, not even automatically."
@@ -243,8 +268,10 @@ func varyPreserveCluster(entry *definition, model *model, _ *message.Args) messa
 	return nil
 }
 
-// varyStopForeignNodes says how the nodes may return, unless no node may start. The next report takes
-// them for nodes that are merely down.
+// varyStopForeignNodes warns never to start the nodes on their foreign data again, because the next
+// report cannot distinguish them from nodes that are merely down. If they are down already, the
+// step only asks to keep them stopped. Unless a start is unsafe, it adds that a node may return
+// with its own data directory.
 func varyStopForeignNodes(entry *definition, model *model, args *message.Args) message.Message {
 	entry.warning = "Never start {any} with that data directory again, even if a later report says so: " +
 		"a capture does not show the log store of a stopped node."
@@ -264,8 +291,9 @@ func varyStopForeignNodes(entry *definition, model *model, args *message.Args) m
 	return quotes.Append(message.New("Start a node again only with its own data directory."))
 }
 
-// varyReadGuide names the disks in question. It asks for a full capture, unless the input is one, or
-// a step has asked for it.
+// varyReadGuide begins the step with the question whether the original disks of the affected nodes
+// still exist, or are still in use. It also asks for a full capture, unless the input is one, or an
+// earlier step has asked for one.
 func varyReadGuide(entry *definition, model *model, args *message.Args) message.Message {
 	running, others := lists.Split(remedies.PreserveAction(model.status).Args.Nodes, func(id cluster.NodeID) bool {
 		return model.wasSeenRunning(id) && !slices.Contains(model.status.NodesWith(health.ForeignDisks), id)
@@ -292,8 +320,9 @@ func varyReadGuide(entry *definition, model *model, args *message.Args) message.
 	return nil
 }
 
-// varyProbeNodes is varyProbe, and says what to do about an isolated node. Reconnecting a member
-// that has missed records is as unsafe as starting it.
+// varyProbeNodes fills in the command as varyProbe does. While a start is unsafe, it also tells the
+// operator to leave an isolated node disconnected: reconnecting a member that has missed records is
+// as unsafe as starting it.
 func varyProbeNodes(entry *definition, model *model, args *message.Args) message.Message {
 	if model.isStartUnsafe() {
 		entry.do = probeInstruction + "leave it that way for now."
@@ -301,12 +330,14 @@ func varyProbeNodes(entry *definition, model *model, args *message.Args) message
 	return varyProbe(entry, model, args)
 }
 
-// unseenNodesetsWarning is for a capture that cannot show whether a start is unsafe.
+// unseenNodesetsWarning is added to the first start in a plan if some nodesets were not read, so
+// that the capture cannot show whether a start is unsafe.
 const unseenNodesetsWarning = "If a log server was removed, disabled or emptied by force, " +
 	"a start can lose acknowledged writes: read `" + unsafeStartGuideCommand + "` first."
 
-// isFirstBlindStart reports whether a step of kind would be the first to start or restart a server,
-// in a plan for a capture that does not show the nodesets.
+// isFirstBlindStart reports whether a step of the given kind would be the first to start a server,
+// in a plan for a capture that does not show all nodesets. A restart counts as a start only if the
+// basis of the status is health.Observed.
 func (m *model) isFirstBlindStart(kind actions.Kind) bool {
 	starts := func(kind actions.Kind) bool {
 		entry := definitionOf(kind)

@@ -105,8 +105,9 @@ func (m *model) unsealableSegments() []health.LogPlacement {
 	return m.unsealable
 }
 
-// logsPrecondition returns the precondition that none of Args.Logs is among the logs that failing
-// returns, in ascending order. An empty Args.Logs means all logs.
+// logsPrecondition returns a precondition that fails if the function failing returns one of
+// Args.Logs. That function must return its logs in ascending order. An empty Args.Logs means all
+// logs.
 func logsPrecondition(refusal message.Template, failing func(*model) []cluster.LogID) *precondition {
 	blocked := func(model *model, args message.Args) []cluster.LogID {
 		return lists.Filter(failing(model), func(id cluster.LogID) bool { return selects(args.Logs, id) })
@@ -214,14 +215,16 @@ var snapshotsCanCoverLogs = logsPrecondition(
 		return model.logsWhere(func(p *durability.Partition) bool { return remedies.WaitsForAbsentNodes(facts, p) })
 	})
 
-// replicasShowTheirData requires that no partition of Args.Logs has data that stays unknown until
-// its log is sealed.
+// replicasShowTheirData requires that no partition of Args.Logs may have records only in replicas
+// that cannot report their state until the log is sealed (see
+// durability.Partition.IsHiddenUntilSeal).
 var replicasShowTheirData = logsPrecondition(
 	"{Log names} must not be trimmed yet, because the replicas do not show which data they have.",
 	func(model *model) []cluster.LogID { return model.logsWhere((*durability.Partition).IsHiddenUntilSeal) },
 ).untilNextCapture()
 
-// untilNextCapture returns a copy of p that other steps may make true.
+// untilNextCapture returns a copy of p with mayPass set. If the copy cannot be established, the
+// plan asks for a new capture instead of stating that no repair is known.
 func (p precondition) untilNextCapture() *precondition {
 	p.mayPass = true
 	return &p
@@ -238,8 +241,9 @@ func (m *model) logsWhere(match func(*durability.Partition) bool) (ids []cluster
 	return lists.SortedUnion(ids)
 }
 
-// takenIDsAreUnreferenced requires that no segment means an earlier log server with the id of one
-// of Args.Nodes. The missing role is the only sign of that in the metadata.
+// takenIDsAreUnreferenced guards the step that gives Args.Nodes the log-server role. If one of them
+// has taken the id of an earlier log server, it requires that no nodeset still contains that id.
+// The missing role is the only sign of a taken id in the metadata.
 var takenIDsAreUnreferenced = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		taken := lists.Filter(args.Nodes, model.hasTakenID)

@@ -15,15 +15,17 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// This file is about starts without data: when they are safe, where they belong in a plan, and how
-// the server joins the cluster.
+// This file decides when an empty start is safe, where it belongs in a plan, and how the server
+// joins the cluster.
 //
-// A log server may start without its records only once no open segment
-// names it. An empty member lets Restate end a segment below records that a replica or a snapshot
-// still has, whatever the other members hold. docs/contributing/absent-nodes.md has the
+// A log server may start without its records only once it is in the nodeset of no open segment.
+// With an empty member, Restate can seal a segment before records that a replica or a snapshot
+// still has, whatever the other members hold. docs/contributing/absent-nodes.md contains the
 // measurements, from Restate 1.7.12 and 1.8.1.
 
-// emptyStartIsSafe requires that no open segment may name one of Args.Nodes.
+// emptyStartIsSafe requires that none of Args.Nodes can be in the nodeset of an open segment (see
+// mayName). It is established by moving the logs off these nodes. If that is impossible, the plan
+// forbids the empty start.
 var emptyStartIsSafe = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(len(model.logsThatMayName(args.Nodes...)) == 0)
@@ -32,8 +34,10 @@ var emptyStartIsSafe = &precondition{
 	instead:   func(model *model, args message.Args) actions.Action { return model.forbidEmptyStart(args.Nodes...) },
 }
 
-// forbidEmptyStart returns the action that takes the place of the empty start of ids. It also names
-// the other members whose disks are lost, because each is as tempting a way to end an outage.
+// forbidEmptyStart returns the action that forbids an empty start, for the plan to print instead of
+// that start. It lists those of the given nodes that may be members of open segments. It also lists
+// the other such members whose disks are lost, because an operator could just as well try them to
+// end an outage.
 func (m *model) forbidEmptyStart(ids ...cluster.NodeID) actions.Action {
 	members := m.membersOfOpenSegments(lists.SortedUnion(ids, m.lostDisks))
 	return forbidShortSeal(message.Nodes(members...).Format(emptyStartProhibition), m.logsThatMayName(members...))
@@ -42,22 +46,25 @@ func (m *model) forbidEmptyStart(ids ...cluster.NodeID) actions.Action {
 const emptyStartProhibition = "Do not start {any} with an empty disk, " +
 	"and do not set {its|their} storage state to provisioning."
 
-// membersOfOpenSegments returns those of ids that are registered, and that an open segment may name.
+// membersOfOpenSegments returns those of the given nodes that are registered, and may be in the
+// nodeset of an open segment.
 func (m *model) membersOfOpenSegments(ids []cluster.NodeID) []cluster.NodeID {
 	return lists.Filter(ids, func(id cluster.NodeID) bool {
 		return !m.status.IsAbsent(id) && len(m.logsThatMayName(id)) > 0
 	})
 }
 
-// noLogIsStuck requires that no open segment is left that needs a lost disk to find its tail. No
-// trim ends that state, and a restart may end the last process that knows the records.
+// noLogIsStuck requires that no open segment needs a lost disk to find its tail (see stuckLogs). A
+// trim cannot repair such a log, and a restart may stop the last process that knows its records.
 var noLogIsStuck = &precondition{
 	holds:     func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.stuckLogs()) == 0) },
 	establish: func(model *model, _ message.Args) actions.List { return model.moveNow(model.stuckLogs()) },
 	instead:   func(model *model, _ message.Args) actions.Action { return model.forbidEmptyStart() },
 }
 
-// stuckLogs returns, in ascending order, the logs for which noLogIsStuck fails.
+// stuckLogs returns, in ascending order, the logs whose open segments may lack the members for a
+// seal, and have a registered member whose disk the plan assumes to be lost. It skips the logs that
+// a step is certain to have sealed.
 func (m *model) stuckLogs() (logs []cluster.LogID) {
 	lost := m.membersOfOpenSegments(m.lostDisks)
 	for _, open := range m.unsealableSegments() {
@@ -68,8 +75,9 @@ func (m *model) stuckLogs() (logs []cluster.LogID) {
 	return logs
 }
 
-// logsThatMayName returns, in ascending order, the logs whose open segments may have one of ids in
-// their nodesets. It skips the nodes that a step has already allowed to start empty.
+// logsThatMayName returns, in ascending order, the logs whose open segments may have one of the
+// given nodes in their nodesets. It ignores the nodes that a step has already allowed to start
+// empty.
 func (m *model) logsThatMayName(ids ...cluster.NodeID) []cluster.LogID {
 	ids = lists.Without(ids, m.mayStartEmpty)
 	return lists.Filter(allLogs(m.capture()), func(log cluster.LogID) bool {
@@ -77,9 +85,13 @@ func (m *model) logsThatMayName(ids ...cluster.NodeID) []cluster.LogID {
 	})
 }
 
-// mayName reports whether the open segment of log may have the node id in its nodeset. Restate
-// selects a read-write node even while it is down, and opens segments by itself, so for such a node
-// only a move after its change of state counts.
+// mayName reports whether the node id may be in the nodeset of the open segment of log, at this
+// point of the plan.
+//
+// Restate selects a read-write node even while it is down, and opens new segments by itself. For a
+// node that can be selected, the result is therefore true until one step has drained the node and a
+// later step is certain to have moved the log. For any other node, it is true if the captured
+// nodeset contains the node, and no step is certain to have sealed that segment.
 func (m *model) mayName(log cluster.LogID, id cluster.NodeID) bool {
 	if m.mayBeSelected(id) {
 		hasMovedSinceDrain := lists.HasSorted(m.drained, id) && lists.HasSorted(m.movedLogs, log) &&
@@ -90,20 +102,24 @@ func (m *model) mayName(log cluster.LogID, id cluster.NodeID) bool {
 	return captured != nil && slices.Contains(captured.Nodeset, id) && !m.sealed.includes(log)
 }
 
-// wasSelectable reports whether Restate could select a node for a new nodeset in the capture.
+// wasSelectable reports whether, in the captured cluster, Restate could select the node id for a
+// new nodeset.
 func (m *model) wasSelectable(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
 	return node != nil && node.IsNodesetCandidate()
 }
 
-// mayBeSelected is wasSelectable, and also true of a node that makes itself read-write at its empty
-// start.
+// mayBeSelected reports whether Restate could select the node id for a new nodeset in the captured
+// cluster, or a step has allowed its empty start, at which it makes itself read-write. It ignores
+// the steps that drain the node.
 func (m *model) mayBeSelected(id cluster.NodeID) bool {
 	return m.wasSelectable(id) || lists.HasSorted(m.mayStartEmpty, id)
 }
 
-// moveLogsOff returns the actions after which no open segment names one of ids. It returns nil if
-// the logs cannot move without other steps, or if a read-write node may still have its disk.
+// moveLogsOff returns the actions after which none of the given nodes is a member of an open
+// segment. They mark the nodes that Restate could still select as data-loss, and then move the
+// logs. The result is nil if a precondition of the move fails, or if a node that would have to be
+// marked may still have its disk.
 func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
 	selectable := lists.Filter(lists.Without(ids, slices.Concat(m.drained, m.mayStartEmpty)), m.wasSelectable)
 	move := m.moveNow(m.logsThatMayName(ids...))
@@ -113,8 +129,9 @@ func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
 	return slices.Concat(actions.MarkDataLoss.UnlessEmpty(message.Nodes(selectable...)), move)
 }
 
-// varyCheckNodesets is the variant that has the operator confirm emptyStartIsSafe, unless an
-// earlier step has done so.
+// varyCheckNodesets adds the check that no open segment has one of Args.Nodes as a member, with
+// which the operator confirms emptyStartIsSafe. It omits the check if earlier steps, which included
+// it, have already allowed all these nodes to start empty.
 func varyCheckNodesets(entry *definition, model *model, args *message.Args) message.Message {
 	if !lists.IsSubset(args.Nodes, model.mayStartEmpty) {
 		entry.addOwnCheck(checkNoNodesetHas("the empty disk"))
@@ -122,8 +139,8 @@ func varyCheckNodesets(entry *definition, model *model, args *message.Args) mess
 	return nil
 }
 
-// varyCheckFullCapture is addLeftDownWarning, and forbids the empty starts that the step leaves to
-// the next report.
+// varyCheckFullCapture adds the warning of addLeftDownWarning. If nodes with lost disks may still
+// be members of open segments, it also forbids their empty start, which is left to the next report.
 func varyCheckFullCapture(entry *definition, model *model, _ *message.Args) message.Message {
 	addLeftDownWarning(entry, model)
 	members := model.membersOfOpenSegments(model.lostDisks)
@@ -148,8 +165,9 @@ func rejoinActions(model *model, args message.Args) actions.List {
 	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...))
 }
 
-// returnVotes is rejoinActions for those of Args.Nodes whose votes this plan has removed. Any other
-// may be on its way out of the cluster.
+// returnVotes returns the action that adds Args.Nodes to the metadata store again, but only for the
+// nodes that this plan has removed from the store. Any other node may be on its way out of the
+// cluster.
 func returnVotes(model *model, args message.Args) actions.List {
 	return rejoinActions(model, message.Nodes(model.formerVoters(args.Nodes)...))
 }
@@ -181,15 +199,20 @@ func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []clust
 }
 
 // The next functions decide whether a node that has lost its disk returns before or after the trim.
+// A return consists of the empty start, rejoining the metadata store, and rejoining the open
+// nodesets.
+//
 // The trim normally comes first, because a replica can stall on an old segment with an emptied
-// member. But a trim may need restarts, for the snapshot destination, and the cluster may be unable
-// to spare a second node. Measured on three nodes with Restate 1.7.12 and 1.8.1: each restart
-// stopped all partitions before the return, and none once the node had its vote and was in the open
-// nodesets again.
+// member. But a trim may need restarts to set the snapshot destination, and the cluster may be
+// unable to spare a second node. Measured on three nodes with Restate 1.7.12 and 1.8.1: each
+// restart stopped all partitions before the return, and none once the node had its vote and was in
+// the open nodesets again.
 
-// planReturnBeforeRestarts adds the steps of a queued return ahead of the first queued action, if
-// that action needs restarts whose downtime the return reduces. It reports whether it has changed
-// the run. If a precondition of the return cannot be established yet, the order stays as it is.
+// planReturnBeforeRestarts moves the return of a node ahead of the first queued action, if that
+// action needs restarts to set the snapshot destination, and the return reduces their downtime. It
+// adds the steps for one queued part of the return, and reports whether it did so. The order stays
+// as it is if a precondition of the return cannot be established yet, or if the trim would be
+// withheld afterwards.
 func (r *run) planReturnBeforeRestarts() bool {
 	if !r.model.needsRepositoryRestarts(r.queue[0].Kind) {
 		return false
@@ -210,8 +233,9 @@ func (r *run) planReturnBeforeRestarts() bool {
 	return true
 }
 
-// canTrimAfterReturn reports whether the queued trim, if there is one, will get a step. Otherwise
-// an early return would hide missing copies that the plan does not repair.
+// canTrimAfterReturn reports whether the preconditions of the queued trim can be established. It is
+// also true if no trim is queued. Without its trim, an early return would hide missing copies that
+// the plan does not repair.
 func (r *run) canTrimAfterReturn() bool {
 	i := slices.IndexFunc(r.queue, func(action queuedAction) bool { return action.Kind == actions.TrimLogs })
 	return i < 0 || r.clone().place(r.queue[i], 0) == nil
@@ -225,8 +249,10 @@ func (m *model) needsRepositoryRestarts(kind actions.Kind) bool {
 	return needsRepository && repositoryIsShared.holds(m, message.Args{}) == sim.No
 }
 
-// precedesRestarts reports whether action is a part of a node's return that is worth doing before
-// the workers restart. In a capture that was taken halfway, only the vote or the nodesets are left.
+// precedesRestarts reports whether action is a part of a node's return that should be done before
+// the workers restart. An empty start qualifies only if it reduces the downtime. Rejoining the
+// metadata store or the nodesets always qualifies: a capture taken halfway through a return has
+// only these parts left.
 func (m *model) precedesRestarts(action *actions.Action) bool {
 	if action.Kind == actions.StartEmpty {
 		return m.returnShortensDowntime(action.Args.Nodes, remedies.ConfigureSnapshotsAction(m.status).Args.Nodes)
@@ -234,10 +260,10 @@ func (m *model) precedesRestarts(action *actions.Action) bool {
 	return action.Kind == actions.JoinMetadataStore || action.Kind == actions.UseAllLogServers
 }
 
-// returnShortensDowntime reports whether restarts of workers cause downtime, and cause less once
-// the nodes ids have returned empty. An empty list of workers means all nodes. The result is false
-// if some records may have no copy left on the log servers, because a snapshot has to save those
-// first.
+// returnShortensDowntime reports whether restarting the given workers causes downtime now, and
+// would cause less once the nodes in ids have returned with empty disks. An empty list of workers
+// means all nodes. The result is false if some records may have no copy left on the log servers,
+// because a snapshot has to save those records first.
 func (m *model) returnShortensDowntime(ids, workers []cluster.NodeID) bool {
 	if len(ids) == 0 || !m.isAssessed() || m.mayLackRecords() {
 		return false
@@ -260,16 +286,18 @@ func (m *model) mayLackRecords() bool {
 	return m.status.Has(health.LastCopiesMissing) || len(m.status.DataRisks) > 0
 }
 
-// nodesetsHaveReturnedNodes requires that the logs use the log servers that have returned empty, if
-// they need them for their redundancy. Restate adds such a node by itself, but not at once: in one
-// run, an immediate restart stopped 2 of 6 partitions.
+// nodesetsHaveReturnedNodes requires that the open nodesets include the log servers that have
+// returned with empty disks, if the nodesets would be smaller without them. Restate adds such a
+// node by itself, but not at once: in one run, an immediate restart stopped 2 of 6 partitions. The
+// precondition also holds if the logs cannot be reconfigured without other steps.
 var nodesetsHaveReturnedNodes = establishedBy(
 	"The steps that restart nodes are left out, because the logs do not use all log servers yet.",
 	func(model *model, _ message.Args) actions.List { return model.spreadOverReturnedNodes() },
 ).untilNextCapture()
 
-// spreadOverReturnedNodes returns the action that establishes nodesetsHaveReturnedNodes, or nil if
-// it is not needed or would need other steps first.
+// spreadOverReturnedNodes returns the action that gives all logs new segments, so that their
+// nodesets include the returnedMembers. It returns nil if there are no such members, if a step has
+// already spread the logs, or if a precondition of the action fails.
 func (m *model) spreadOverReturnedNodes() actions.List {
 	if len(m.widenedLogs) > 0 || len(m.returnedMembers()) == 0 {
 		return nil
@@ -298,8 +326,8 @@ func (m *model) returnedMembers() []cluster.NodeID {
 	return lists.Filter(returned, func(id cluster.NodeID) bool { return sizeWithout(id) < sizeWithout() })
 }
 
-// returnIsComplete requires that the steps which gave nodes their votes and their places in the
-// nodesets have taken effect. Only the operator can see that.
+// returnIsComplete makes the operator check that earlier steps which added nodes to the metadata
+// store or to the nodesets have taken effect. It is unknown after such a step, and holds otherwise.
 var returnIsComplete = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		if model.hasDone(actions.JoinMetadataStore, actions.UseAllLogServers) {
@@ -330,9 +358,9 @@ func (m *model) describeRejoinChecks() (list actions.Instructions) {
 	return list
 }
 
-// addEarlyReturnReason adds the reason for the order to the step that lets nodes return before the
-// trim. Under a supervisor that step is their start, so it is the last chance to save them a
-// restart.
+// addEarlyReturnReason explains, in the step that allows an empty start, why the nodes return
+// before the trim. If some are workers, it also suggests setting their snapshot destination now. A
+// supervisor starts them right after this step, so this is the last chance to save them a restart.
 func addEarlyReturnReason(entry *definition, model *model) {
 	entry.reason = "The workers must restart before the trim, and without {nodes} that would cause an outage."
 	if len(model.workersAmong(model.returningFirst)) > 0 {
@@ -349,13 +377,15 @@ func addEarlyReturnReason(entry *definition, model *model) {
 // second cluster in half of its starts, even with its peers listed. Without the address of a
 // running metadata server, it waited forever.
 
-// joiningInPods has no command for the guide, because a plan prints that once: see
-// addKubernetesGuide.
+// joiningInPods refers to the guide to Kubernetes without the command that prints it, because a
+// plan includes that command only once: see addKubernetesGuide.
 const joiningInPods = "For pods, follow the guide to Kubernetes, and do not roll the running ones."
 
-// joinInstruction returns the settings that let the registered nodes ids join the cluster without
-// their data, or those for a new server if ids is empty. It omits a setting that the capture shows
-// to be right on all of ids, and returns nil if both are.
+// joinInstruction returns the instruction that lets servers without data join the existing cluster:
+// to turn off auto-provision, and to list a running metadata server. ids are registered nodes, and
+// an empty list means a new server. The instruction omits a setting that the capture shows to be
+// right on all the nodes, and omits the metadata server if the store is external. The result is nil
+// if neither setting remains.
 func (m *model) joinInstruction(ids []cluster.NodeID) message.Message {
 	isRightOnAll := func(isRight func(cluster.NodeID) bool) bool { return len(ids) > 0 && lists.All(ids, isRight) }
 	addresses := m.status.Evidence().MetadataAddresses()
@@ -385,15 +415,17 @@ func (m *model) joinInstruction(ids []cluster.NodeID) message.Message {
 	return nil
 }
 
-// addJoinInstruction adds the joinInstruction for ids to the checks before step, if there is one.
+// addJoinInstruction appends the result of joinInstruction for the given nodes to the checks that
+// precede step, unless that result is nil.
 func (m *model) addJoinInstruction(step *actions.Step, ids []cluster.NodeID) {
 	if text := m.joinInstruction(ids); text != nil {
 		step.Preconditions = append(step.Preconditions, actions.Instruction{Text: text, Outcome: message.New(joiningInPods)})
 	}
 }
 
-// addJoinChecks prepares the servers that the step for action may start without data, unless an
-// earlier step has allowed that start, and so had the instruction.
+// addJoinChecks adds the joinInstruction to step if action may start servers without data: new
+// servers, emptied nodes, or log servers that may use an empty directory. It skips the emptied
+// nodes that an earlier step has allowed to start, because that step included the instruction.
 func (d *definition) addJoinChecks(model *model, step *actions.Step, action *actions.Action) {
 	var emptied []cluster.NodeID
 	switch {
@@ -409,9 +441,11 @@ func (d *definition) addJoinChecks(model *model, step *actions.Step, action *act
 	}
 }
 
-// varyAttachOwnDisks lets the nodes join without their disks, if the other members have a metadata
-// quorum and nothing forbids an empty start. Measured with Restate 1.8.1: such a node then marks
-// itself as data-loss, and the next report has the steps for a lost disk.
+// varyAttachOwnDisks adds what to do if the old disks are gone. The nodes may join without them if
+// the other members have a metadata quorum, and nothing forbids an empty start. Otherwise the step
+// states that no repair is known if most metadata servers have lost their disks. Measured with
+// Restate 1.8.1: a node that joins without its disk marks itself as data-loss, and the next report
+// contains the steps for a lost disk.
 func varyAttachOwnDisks(entry *definition, model *model, args *message.Args) message.Message {
 	hasQuorum := model.isAssessed() && model.status.Metadata.State != health.Unavailable &&
 		model.status.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes
@@ -424,8 +458,9 @@ func varyAttachOwnDisks(entry *definition, model *model, args *message.Args) mes
 	return nil
 }
 
-// mustNotJoinEmpty reports whether the report forbids to start the node id with an empty disk, or
-// whether it would then pass for an intact member of its segments.
+// mustNotJoinEmpty reports whether the node id must not start with an empty disk. That is the case
+// if a safeguard or a stated prohibition forbids the start. It is also the case for a provisioning
+// log server that a segment may need, because it would look like an intact member afterwards.
 func (m *model) mustNotJoinEmpty(id cluster.NodeID) bool {
 	isForbidden := m.isStartUnsafe() || m.mayHideOpenSegment() || slices.Contains(m.disksAtStake().owners, id) ||
 		len(m.prohibitions().Against(id).Stated()) > 0

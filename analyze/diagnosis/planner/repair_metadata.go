@@ -15,8 +15,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// varyMakeRoom names the limit to raise. Measured with Restate 1.7.12 and 1.8.1: all partitions had
-// leaders within 6 s of an edit of networking.message-size-limit.
+// varyMakeRoom tells the operator which size limit to raise, if the limit that the log metadata has
+// reached can be raised. Measured with Restate 1.7.12 and 1.8.1: all partitions had leaders within
+// 6 s of an edit of networking.message-size-limit.
 func varyMakeRoom(entry *definition, model *model, args *message.Args) message.Message {
 	limit := remedies.BindingLimit(model.status)
 	args.Text = limit.Setting
@@ -31,8 +32,9 @@ func varyMakeRoom(entry *definition, model *model, args *message.Args) message.M
 	return nil
 }
 
-// segmentsHaveRoom requires that the log metadata can take new segments. Otherwise a seal stops a log
-// that was working. Only a new capture shows whether earlier steps have made room.
+// segmentsHaveRoom requires that the log metadata is far enough below its size limit for new
+// segments of Args.Logs. Otherwise a seal stops a log that was working. No step establishes this,
+// because only a new capture shows whether earlier steps have made room.
 var segmentsHaveRoom = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(!model.status.RejectsNewSegment(args.Logs...))
@@ -42,11 +44,13 @@ var segmentsHaveRoom = &precondition{
 	harm:    health.StoreDefect,
 }
 
-// isMakingRoom reports whether a step has tried to make room for the log metadata. The plan then ends
-// with its stage, because only a new capture shows whether nodes may restart.
+// isMakingRoom reports whether the plan already contains the step MakeRoomForLogMetadata. If that
+// step is in the first stage that has steps, the later stages are left to the next report, because
+// only a new capture shows whether nodes may restart.
 func (m *model) isMakingRoom() bool { return m.hasDone(actions.MakeRoomForLogMetadata) }
 
-// adviseIfNoRoom is the variant for the last step of a plan that makes room for the log metadata.
+// adviseIfNoRoom is a variant for the last step of a plan. If the plan makes room for the log
+// metadata, it adds what to do if that is impossible without a restart.
 func adviseIfNoRoom(_ *definition, model *model, _ *message.Args) message.Message {
 	if !model.isMakingRoom() {
 		return nil
@@ -58,9 +62,10 @@ func adviseIfNoRoom(_ *definition, model *model, _ *message.Args) message.Messag
 // for the metadata store.
 var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}
 
-// addMetadataAddressNotice adds a notice to step, if its nodes may only be waiting for the metadata
-// store. Measured with Restate 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined
-// within 8 s of a restart.
+// addMetadataAddressNotice tells the operator to check metadata-client.addresses too, if step is
+// one of unjoinedNodeActions and some of its nodes may only be waiting for the metadata store. A
+// correction needs a restart, so the notice also states whether that is safe. Measured with Restate
+// 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined within 8 s of a restart.
 func (m *model) addMetadataAddressNotice(step *actions.Step) {
 	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, step.Action) {
 		return

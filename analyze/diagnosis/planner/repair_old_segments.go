@@ -19,11 +19,12 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// This file has the three ways to get rid of old segments: a trim, a trim with a stand-in for an
-// absent node, and a drop. It begins with the words of the step that trims logs.
+// This file implements the three ways to get rid of old segments: a trim, a trim with a stand-in
+// for an absent node, and a drop. It begins with the text of the step that trims logs.
 
-// WithoutAddressVariable begins a command with --single-address. restatectl 1.7.12 refuses that
-// option while the variable is set.
+// WithoutAddressVariable is the prefix for a restatectl command that uses --single-address. It
+// unsets RESTATECTL_ADDRESS, because restatectl 1.7.12 refuses that option while the variable is
+// set.
 const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
 
 // varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
@@ -47,8 +48,9 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 	return varyTrimmingNode(entry, model, args)
 }
 
-// varyTrimmingNode makes every run of the command of entry go through the same admin node. It
-// returns a sentence if the operator has to fill in the address, and otherwise nil.
+// varyTrimmingNode adds --single-address to a trim command, so that every attempt goes through the
+// same admin node. It does nothing if there is only one admin node, or if the release lacks the
+// option. It returns a sentence if the operator has to fill in the address, and otherwise nil.
 //
 // A node trims a segment only up to the tail that it has in memory, and its first attempt starts
 // the search for that tail. Measured with Restate 1.7.12 and 1.8.1: one trim sufficed on 1 of 8
@@ -67,14 +69,16 @@ func varyTrimmingNode(entry *definition, model *model, args *message.Args) messa
 	return message.New("Replace HOST with a running node that has the admin role.")
 }
 
-// adviseRepeatingTrim says how often to run the trim of logs. An empty list means all logs.
+// adviseRepeatingTrim returns the sentence that tells the operator how often to repeat the trim of
+// the given logs. An empty list means all logs.
 func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
 	const repeatUntil = "Repeat the same command until "
 	switch {
 	case len(model.blockedSegments(logs)) > 0:
 		return message.New("Run the same command once more. The trim may fail, " +
 			"because some segments have no write quorum.")
-	// A snapshot ends the finding about outdated segments, even if the trim deletes nothing.
+	// The operator cannot rely on a finding here. For example, the finding about outdated segments
+	// disappears after a snapshot, even if the trim deletes nothing.
 	case model.mayTrimLackFinding(), slices.Contains(model.endedRules, lint.RuleSegmentReplicationOutdated):
 		return message.New(repeatUntil + "`" + describeLogsCommand +
 			"` lists only the last segment of each trimmed log.")
@@ -85,19 +89,22 @@ func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
 	return message.New(repeatUntil + "a new report no longer has this step.")
 }
 
-// mayTrimLackFinding reports whether a later report may have no finding for segments that still
-// need their trim. A report does not show all segments that an emptied server lacks, and a drain
-// has no finding.
+// mayTrimLackFinding reports whether a later report may contain no finding for segments that still
+// need to be trimmed. That can happen with an emptied or damaged log server, because a report
+// cannot detect all segments that such a server lacks. It can also happen after a drain, which
+// causes no finding.
 func (m *model) mayTrimLackFinding() bool {
 	stores := &m.status.Evidence().Durability.LogStores
 	return len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 }
 
-// Next is the fixed procedure for sealed segments that cannot be trimmed without an absent
-// node whose disk is gone. A stand-in, which is an empty log server with that id, confirms the trim
-// and is then removed. See docs/contributing/absent-nodes.md for the measurements.
+// The next functions implement the fixed procedure for sealed segments that cannot be trimmed
+// without an absent node whose disk is gone. A stand-in, which is an empty log server with the id
+// of that node, confirms the trim and is then removed. See docs/contributing/absent-nodes.md for
+// the measurements.
 
-// stuckTrimGuideCommand prints the procedure for segments that not even a stand-in frees.
+// stuckTrimGuideCommand prints the procedure for segments that cannot be trimmed even with a
+// stand-in.
 const stuckTrimGuideCommand = guideCommand + "/if-the-trim-is-stuck"
 
 // standInProcedure returns the steps that follow SnapshotForStandIn, which has their preconditions.
@@ -149,8 +156,9 @@ func ifTrimFails(model *model, args message.Args) actions.List {
 	return actions.List{actions.SnapshotForStandIn.For(message.Nodes(absent...))}
 }
 
-// varyDropSegments names the nodes whose replicas wait for records of Args.Logs that only the
-// absent members have. Until the drop, their partitions depend on the other replicas.
+// varyDropSegments mentions the nodes whose replicas wait for records of Args.Logs that only the
+// missing members have. If there are any, it also adds the warning about nodes that must keep
+// running, because until the drop these partitions depend on their other replicas.
 func varyDropSegments(entry *definition, model *model, args *message.Args) message.Message {
 	facts := model.status.Evidence()
 	var waiting []cluster.NodeID
@@ -209,11 +217,11 @@ var onlyOldSegmentsRemain = &precondition{
 		"not every log can get a new segment and a snapshot first."),
 }
 
-// The rest of this file has the steps for records that no running log server has, as in the first
-// segments of a cluster that has grown from one node. While their member is down, the replicas are
-// saved. If it is still registered and has lost them, the segments are dropped. Whether a trim
-// would delete them depends on what the trimming node remembers, which no capture shows: see
-// docs/contributing/absent-nodes.md.
+// The rest of this file handles records that no running log server has, as in the first segments of
+// a cluster that has grown from one node. While the only member of such a segment is down, the plan
+// saves the state of the replicas. If the member is still registered but has lost the records, the
+// plan drops the segments. Whether a trim would delete them depends on what the trimming node has
+// in memory, which no capture shows: see docs/contributing/absent-nodes.md.
 
 const (
 	onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
@@ -221,9 +229,10 @@ const (
 	needlessIfBack     = "This is needless if you expect {nodes} back at any moment."
 )
 
-// replicasAreSaved requires that the plan has ended health.CannotReplay, unless an outage has to end
-// first. Measured with Restate 1.8.1: the replicas of a node that joined before the snapshot never
-// caught up.
+// replicasAreSaved requires that a step has saved the records that running replicas have only in
+// memory (health.CannotReplay), by a snapshot or a flush. It always holds during an outage, which
+// has to end first. Measured with Restate 1.8.1: the replicas of a node that joined before the
+// snapshot never caught up.
 var replicasAreSaved = establishedBy("No step saves the records that only the running replicas have.",
 	func(model *model, _ message.Args) actions.List {
 		if model.hasOutage() || areReplicasSaved(model, message.Args{}) {
@@ -237,15 +246,17 @@ func areReplicasSaved(model *model, _ message.Args) bool {
 		model.snapshotted.includes(model.status.Find(health.CannotReplay).Partitions...)
 }
 
-// lostSegmentsAreDropped requires that no segment of Args.Logs is left whose only member is
-// registered and has lost it. An empty list means all logs.
+// lostSegmentsAreDropped requires that Args.Logs no longer contain a segment whose only member is
+// still registered but has lost the records. It is established by a drop. An empty list means all
+// logs.
 var lostSegmentsAreDropped = establishedBy(undroppedRefusal, func(model *model, args message.Args) actions.List {
 	return actions.DropLostSegments.UnlessEmpty(model.lostSegmentsOf(args.Logs))
 })
 
-// emptyStartFollowsDrop is lostSegmentsAreDropped for the segments of Args.Nodes, which are to start
-// empty. Their disks would be given up although the drop may be impossible. The exception is an
-// outage in which the replicas have the records, because the start may end it.
+// emptyStartFollowsDrop requires that the segments whose only member is one of Args.Nodes, and has
+// lost their records, are dropped before that node starts empty. Otherwise the plan would give up
+// the disk although the drop may turn out to be impossible. The exception is an outage in which
+// each affected partition has an active replica, because the start may end the outage.
 var emptyStartFollowsDrop = establishedBy(undroppedRefusal, func(model *model, args message.Args) actions.List {
 	lost := model.lostSegmentsOf(nil)
 	if !lists.Overlap(lost.Nodes, args.Nodes) || model.hasOutage() && model.hasActiveReplicas(lost.Logs) {
@@ -256,8 +267,9 @@ var emptyStartFollowsDrop = establishedBy(undroppedRefusal, func(model *model, a
 
 const undroppedRefusal = "No step deletes the segments whose only member has lost them."
 
-// lostSegmentsOf returns those of logs that have lostOnlyMembers, with these members. An empty list
-// means all logs.
+// lostSegmentsOf returns the arguments for a drop. Logs are those of the given logs in which the
+// only member of a segment has lost its records, and Nodes are these members (see lostOnlyMembers).
+// An empty list means all logs.
 func (m *model) lostSegmentsOf(logs []cluster.LogID) message.Args {
 	var nodes []cluster.NodeID
 	affected := m.logsWhere(func(p *durability.Partition) bool {
@@ -280,7 +292,8 @@ func (m *model) lostOnlyMembers(log *snapshots.Log) (ids []cluster.NodeID) {
 			continue
 		}
 		member := m.status.Evidence().Durability.Members(segment)[0]
-		// A gap in the records of an only member cannot be the trace of a downtime.
+		// The only member of a segment acknowledged every record, so downtime cannot explain a gap in its
+		// records.
 		lacksRecords := member.IsLost() || member.Defect == cluster.ShortTail || member.Defect == cluster.NoRecords
 		isLost := lacksRecords && !lists.HasSorted(m.restoredDisks, member.Node) ||
 			lists.HasSorted(m.lostDisks, member.Node) || lists.HasSorted(m.mayStartEmpty, member.Node)
@@ -328,8 +341,10 @@ var snapshotsAreCreated = establishedBy("No step creates snapshots that cover {l
 		return actions.List{actions.CreateMissingSnapshots.For(partitions)}
 	})
 
-// openSegmentsHaveMoved requires that no open segment of Args.Logs may name one of Args.Nodes, which
-// the script of the drop refuses. A node that is out of service keeps its storage state.
+// openSegmentsHaveMoved requires that none of Args.Nodes can be a member of an open segment of
+// Args.Logs, because the script for the drop refuses such a segment. It is established by moving
+// the logs. Before that, each node that Restate could select is made read-only, or marked as
+// data-loss if it is down. A node that is out of service keeps its storage state.
 var openSegmentsHaveMoved = establishedBy("{Log names} cannot be trimmed while an open segment may name {any}.",
 	func(model *model, args message.Args) actions.List {
 		open := lists.Filter(args.Logs, func(log cluster.LogID) bool {
@@ -342,15 +357,17 @@ var openSegmentsHaveMoved = establishedBy("{Log names} cannot be trimmed while a
 			actions.MoveLogWrites.UnlessEmpty(message.Logs(open...)))
 	})
 
-// resumeAfterDrop returns the action for the nodes that openSegmentsHaveMoved has made read-only.
+// resumeAfterDrop returns the action that makes the running nodes read-write again, which
+// openSegmentsHaveMoved has made read-only. It skips the nodes whose removal the plan prepares.
 func resumeAfterDrop(model *model, args message.Args) actions.List {
 	return actions.UndoDrainForDrop.UnlessEmpty(message.Nodes(lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
 		return model.mayBeSelected(id) && !model.isDown(id) && !slices.Contains(model.leaving, id)
 	})...))
 }
 
-// dropsSegments is the effect of the drop. A log then counts as trimmed, unless another of its
-// segments names a node that lacks its copies or is leaving.
+// dropsSegments is the effect of dropping the segments of Args.Logs that have one of Args.Nodes as
+// a member. A log then counts as trimmed, unless one of its remaining segments has a member that
+// lacks its copies or is leaving.
 func dropsSegments(model *model, args message.Args) {
 	model.droppedLogs = lists.SortedUnion(model.droppedLogs, args.Logs)
 	model.droppedMembers = lists.SortedUnion(model.droppedMembers, args.Nodes)
@@ -363,12 +380,14 @@ func dropsSegments(model *model, args message.Args) {
 	model.trimmed.isAll = model.trimmed.includes(allLogs(model.capture())...)
 }
 
-// isDropped reports whether a step has dropped the segments of log that have placement.
+// isDropped reports whether a step has dropped the segments of the given log that have the given
+// placement.
 func (m *model) isDropped(log cluster.LogID, placement *snapshots.Placement) bool {
 	return lists.HasSorted(m.droppedLogs, log) && lists.Overlap(placement.Nodeset, m.droppedMembers)
 }
 
-// segmentsWithoutWriteQuorum returns those of the captured cluster that no step has dropped.
+// segmentsWithoutWriteQuorum returns the segments that have no write quorum in the captured
+// cluster, except for those that a step has dropped.
 func (m *model) segmentsWithoutWriteQuorum() []health.LogPlacement {
 	return lists.Filter(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
 		return !m.isDropped(segment.Log, segment.Placement)

@@ -14,27 +14,29 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file has the steps and the checks that get all workers to use one snapshot repository.
+// This file contains the steps and the checks that get all workers to use one snapshot repository.
 
-// SnapshotTimeoutOption is in every `restatectl snapshots create`, and allows an hour for each
-// partition. Measured with Restate 1.8.1: after restatectl's default of 13 seconds, the upload went
-// on, but the trim was dropped.
+// SnapshotTimeoutOption is the option that every printed `restatectl snapshots create` includes. It
+// allows an hour for each partition. Measured with Restate 1.8.1: after restatectl's default
+// timeout of 13 seconds, the upload continued, but the log was not trimmed.
 const SnapshotTimeoutOption = "--request-timeout 3600000"
 
-// seeSnapshotGuide names the section that has the details of the steps on snapshots and trims.
+// seeSnapshotGuide refers to the section of the guide that explains snapshots and trims in detail.
 const seeSnapshotGuide = "See `" + guideCommand + "/taking-snapshots`."
 
 const unusedPrefixInstruction = "Use a prefix that no other cluster uses or has used."
 
-// correctionNeedsRestart belongs to the check after a round of restarts. Measured with Restate 1.7.12
-// and 1.8.1: the table config showed a corrected file within 3 s, but the worker kept writing to the
-// mistyped prefix, and partitions could not be rebuilt after the trim.
+// correctionNeedsRestart is a sentence of the check that follows a round of restarts (see
+// describeRoundCheck). Measured with Restate 1.7.12 and 1.8.1: the table config showed a corrected
+// file within 3 s, but the worker kept writing to the mistyped prefix, and partitions could not be
+// rebuilt after the trim.
 const correctionNeedsRestart = "After any correction, restart that worker as above: " +
 	"an edited file looks right, but has no effect."
 
-// repositoryIsInUse requires that each worker has started since it got its snapshot destination.
-// Measured with Restate 1.7.12: with only the leaders restarted, a trim broke the followers of 6 of
-// 7 partitions.
+// repositoryIsInUse requires that each worker has been started since its snapshot destination was
+// set. It never fails, but becomes a check unless the capture or an earlier step proves it. If
+// repositoryIsShared does not hold, that precondition covers this question too. Measured with
+// Restate 1.7.12: with only the leaders restarted, a trim broke the followers of 6 of 7 partitions.
 var repositoryIsInUse = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		isPartOfOtherCheck := repositoryIsShared.holds(model, args) != sim.Yes
@@ -46,10 +48,10 @@ var repositoryIsInUse = &precondition{
 	check: actions.RepositoryIsInUse,
 }
 
-// roundIsVerified requires that a capture has shown the destinations that a step has had the
-// operator enter. Measured with Restate 1.7.12 and 1.8.1: with a mistyped prefix on one worker,
-// every restart and the trim succeeded. Followers then failed to start, and one partition could not
-// be rebuilt.
+// roundIsVerified makes the operator check a new capture for mistyped snapshot destinations. It is
+// unknown after a step in which the operator enters a destination, and holds otherwise. Measured
+// with Restate 1.7.12 and 1.8.1: with a mistyped prefix on one worker, every restart and the trim
+// succeeded. Followers then failed to start, and one partition could not be rebuilt.
 var roundIsVerified = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		if model.hasSetDestination {
@@ -80,7 +82,7 @@ func (m *model) describeRoundCheck() actions.Instruction {
 	}
 }
 
-// hasRestartedAllWorkers reports whether a step has started every worker with a snapshot
+// hasRestartedAllWorkers reports whether a step has restarted every worker with a snapshot
 // destination.
 func (m *model) hasRestartedAllWorkers() bool {
 	configuredAll := m.hasDone(actions.ConfigureSnapshots) && !m.keepsRepository()
@@ -93,9 +95,10 @@ func (m *model) keepsRepository() bool {
 	return len(m.status.Evidence().Durability.WorkersLackingDestination()) > 0
 }
 
-// varyConfigureSnapshots keeps a repository that workers already have, and covers the workers that
-// are down or have just returned. It warns if the logs may have been trimmed beyond the snapshots
-// that a worker can read.
+// varyConfigureSnapshots adapts the step that sets the snapshot destination. It tells the operator
+// to keep a repository that some workers already use, and how to treat the workers that await an
+// empty start or have just returned. It also adds the warnings of warnOfKills and
+// adviseSnapshotInterval.
 func varyConfigureSnapshots(entry *definition, model *model, args *message.Args) message.Message {
 	switch {
 	case len(args.Nodes) > 0 && model.keepsRepository():
@@ -126,8 +129,8 @@ func varyConfigureSnapshots(entry *definition, model *model, args *message.Args)
 	return addition
 }
 
-// warnOfKills returns a warning if a worker that loses its unsaved state may be unable to rebuild
-// it, and otherwise "".
+// warnOfKills returns a warning against SIGKILL if a killed worker may be unable to rebuild the
+// state that it has not flushed, because the logs may lack the records. Otherwise it returns "".
 func (m *model) warnOfKills() string {
 	mayBeTrimmed := func(p *durability.Partition) bool { return p.Trimmed != nil || p.SnapshotLSN > 0 }
 	mayHaveTrims := !m.status.ShowsAllNodesets() ||
@@ -141,13 +144,14 @@ func (m *model) warnOfKills() string {
 	return ""
 }
 
-// adviseSnapshotInterval returns what a step that gives workers a destination says about the
-// snapshot interval, before and after its restarts. Either may be empty. The step never asks for an
-// interval: the rule no-snapshot-interval does, once a capture shows that no destination was
-// mistyped.
+// adviseSnapshotInterval returns the advice on automatic snapshots for the step that sets the
+// snapshot destination. warning is printed before the restarts, and followUp after them. Either may
+// be empty. The step never asks the operator to set a snapshot interval. The rule
+// no-snapshot-interval does that later, once a capture shows that no destination was mistyped.
 //
-// Measured with Restate 1.7.12 and 1.8.1: the first worker with both settings trimmed its logs by
-// itself, which broke a replica that then moved to a worker without the destination.
+// Measured with Restate 1.7.12 and 1.8.1: the first worker with both a destination and an interval
+// trimmed its logs by itself. That broke a replica which then moved to a worker without the
+// destination.
 func (m *model) adviseSnapshotInterval() (warning string, followUp message.Message) {
 	switch {
 	case len(m.status.Evidence().Durability.Workers) == 1:
@@ -162,9 +166,9 @@ func (m *model) adviseSnapshotInterval() (warning string, followUp message.Messa
 	return wording.If(!m.forbidsInterval(), noIntervalYet), nil
 }
 
-// mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out
-// when the other workers got a repository that they have not used yet. It could not start its
-// replicas after a trim.
+// mayReturnWithoutDestination reports whether one of the given stopped nodes may lack the snapshot
+// destination that the other workers have got, but have not used yet. Such a node could not start
+// its replicas after a trim. The result is false once a step of this plan has set the destination.
 func (m *model) mayReturnWithoutDestination(ids []cluster.NodeID) bool {
 	return lists.Overlap(ids, m.status.Evidence().Durability.WorkersLackingDestination()) &&
 		!m.hasDone(actions.ConfigureSnapshots) && !m.showsRepositoryInUse()
@@ -177,8 +181,8 @@ func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
 	})
 }
 
-// describeRepositoryCheck returns check, which is RepositoryIsShared or RepositoryIsInUse, without
-// its outcome.
+// describeRepositoryCheck returns the text and the command for the given check, which must be
+// RepositoryIsShared or RepositoryIsInUse. adviseRepositoryRestarts supplies its Outcome.
 func (m *model) describeRepositoryCheck(check actions.Check) actions.Instruction {
 	if check == actions.RepositoryIsInUse {
 		text := message.New("Did you add or change worker.snapshots.destination while a worker was running, " +
@@ -200,13 +204,15 @@ func (m *model) describeRepositoryCheck(check actions.Check) actions.Instruction
 	return item
 }
 
-// adviseRepositoryRestarts says what to do if check, which is RepositoryIsShared or
-// RepositoryIsInUse, fails. Either way, workers have to restart, and the plan has no step for that.
-// isUngated is true if the advice asks for restarts that the gate refuses. whatif then prints how
-// to restart each node, together with its permission.
+// adviseRepositoryRestarts returns what the operator should do if the given check fails, which must
+// be RepositoryIsShared or RepositoryIsInUse. In both cases workers have to restart, and the plan
+// contains no step for that.
+//
+// isUngated is true if the advice asks for restarts that the gate refuses because data is at risk.
+// The command whatif then prints whether it makes an exception, and how to restart each node.
 func (m *model) adviseRepositoryRestarts(check actions.Check) (advice message.Message, isUngated bool) {
 	if objection := m.objectToRepositoryRestarts(check); objection != "" {
-		if check == actions.RepositoryIsInUse { // that check is a question
+		if check == actions.RepositoryIsInUse { // that check asks a question, and "yes" is the failure
 			return message.New("If so, or if you are unsure, " + objection), false
 		}
 		return message.New("If not, " + objection), false
@@ -238,8 +244,9 @@ func (m *model) adviseRepositoryRestarts(check actions.Check) (advice message.Me
 	return advice, true
 }
 
-// objectToRepositoryRestarts returns what to do instead if check fails and the workers must not
-// simply restart, as the end of a sentence. It returns "" if they may.
+// objectToRepositoryRestarts returns the advice for a failed check of the repository if the workers
+// must not simply be restarted. The text completes a sentence that begins with "If not, ", for
+// example. The result is "" if the workers may restart.
 func (m *model) objectToRepositoryRestarts(check actions.Check) message.Template {
 	switch {
 	case m.isStartUnsafe():
@@ -259,17 +266,19 @@ func (m *model) objectToRepositoryRestarts(check actions.Check) message.Template
 	case len(openOnExcluded) > 0 || !m.mayRestartUngated(nil):
 		return "stop here and check a new capture: correcting that takes restarts."
 	case len(m.status.DataRisks) > 0 && check == actions.RepositoryIsShared:
-		// Running replicas have the only copies, so a restart needs the warnings of a step of its
-		// own.
+		// Running replicas have the only copies of some records. A restart therefore needs a step of its
+		// own, with the proper warnings.
 		return "stop here and check a capture that has the workers' settings (before Restate 1.7, add " +
 			"their configuration files): changing them takes restarts."
 	}
 	return ""
 }
 
-// adviseRequestsIfIdle returns a sentence for a step that may have to replace a lost snapshot of
-// one of the partitions ids, and otherwise nil. Measured with Restate 1.8.1: for an idle partition,
-// the command printed the id of the lost snapshot, and repaired nothing.
+// adviseRequestsIfIdle returns the advice to send client requests before creating a snapshot, if
+// one of the given partitions may have lost its snapshot. Otherwise, and if no worker has a
+// snapshot destination, it returns nil. An empty list means all partitions. Measured with Restate
+// 1.8.1: for an idle partition, `restatectl snapshots create` printed the id of the lost snapshot,
+// and repaired nothing.
 func (m *model) adviseRequestsIfIdle(ids []cluster.PartitionID) message.Message {
 	captured := m.status.Evidence().Durability
 	lost := captured.PartitionsWhere((*durability.Partition).MayHaveLostSnapshot)
@@ -281,9 +290,10 @@ func (m *model) adviseRequestsIfIdle(ids []cluster.PartitionID) message.Message 
 		"or the command only reports its previous snapshot again.")
 }
 
-// explainUnlistedSnapshots returns the two explanations if the captured repository lacks a reported
-// snapshot of one of the partitions ids, and otherwise nil. With either, new snapshots succeed, and
-// the next report is the same.
+// explainUnlistedSnapshots returns advice if a replica of one of the given partitions reports a
+// snapshot that the captured listing of the repository lacks, and otherwise nil. Either the wrong
+// location was listed, or a worker still writes to an old destination. In both cases, new snapshots
+// would succeed without changing the next report, so the operator must not simply repeat the step.
 func (m *model) explainUnlistedSnapshots(ids []cluster.PartitionID) message.Message {
 	var writers []cluster.NodeID
 	for _, id := range m.status.Evidence().Durability.PartitionsWhere((*durability.Partition).HasUnlistedSnapshot) {

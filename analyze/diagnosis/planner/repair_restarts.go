@@ -10,11 +10,13 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file words a round of restarts. The operator compares no LSNs, but asks whatif before each
-// stop. Measured with Restate 1.7.12 and 1.8.1: 11 s after a worker had stopped, all replicas
-// looked settled on the other nodes, and a second stop ended all service for 38 and 39 s.
+// This file produces the instructions for a round of restarts. The operator does not compare LSNs
+// to decide when to go on, but runs whatif before each stop. Measured with Restate 1.7.12 and
+// 1.8.1: 11 s after a worker had stopped, all replicas looked settled on the other nodes, and a
+// second stop ended all service for 38 and 39 s.
 
-// CatchUpInstruction refers to the guide on followers, for a wait that no gate decides.
+// CatchUpInstruction refers to the guide on waiting for followers. It is for steps in which the
+// operator, and not a gate, has to decide whether a replica has caught up.
 const CatchUpInstruction = "To tell whether a replica has caught up, see " +
 	"`restate-lint explain restarting-nodes/waiting-for-followers`."
 
@@ -22,8 +24,10 @@ const awaitUngatedPermission = "Go on only if it says YES, or makes an exception
 
 const whatIfCommand = "restate-lint whatif --without {} " + newCapture
 
-// addRestartInstructions says how to carry out a step that restarts nodes one at a time. The step
-// must already have its warning of downtime.
+// addRestartInstructions completes a step that restarts nodes one at a time. An ungated step, and
+// the step that sets the snapshot destination, get detailed instructions in step.Round. Other steps
+// get a warning if a replica that would have to take over is behind. addDowntimeWarning must have
+// been called for the step.
 func (m *model) addRestartInstructions(step *actions.Step) {
 	var nodes []cluster.NodeID
 	if m.isAssessed() {
@@ -44,8 +48,8 @@ func (m *model) addRestartInstructions(step *actions.Step) {
 	}
 }
 
-// describeRound returns the round of step, which restarts nodes. That list is empty if the capture
-// does not show them.
+// describeRound returns the instructions that the operator repeats for each node that step
+// restarts. nodes are these nodes, and the list is empty if the capture does not show them.
 func (m *model) describeRound(step *actions.Step, nodes []cluster.NodeID) actions.Round {
 	var round actions.Round
 	switch isChosenByOperator := step.Downtime.AnyNode && step.Action != actions.ConfigureSnapshots; {
@@ -63,7 +67,7 @@ func (m *model) describeRound(step *actions.Step, nodes []cluster.NodeID) action
 		round.Items = actions.Instructions{m.describeGate(step, nodes)}
 	}
 	add("Stop the node cleanly.", "")
-	switch { // an earlier edit would hide which workers still need their restart
+	switch { // editing a worker's file before its stop would hide that it still needs its restart
 	case step.Action != actions.ConfigureSnapshots:
 	case len(step.Args.Nodes) > 0 && m.keepsRepository():
 		add("Only now, give it those settings.", "")
@@ -71,13 +75,14 @@ func (m *model) describeRound(step *actions.Step, nodes []cluster.NodeID) action
 		add("Only now, set its worker.snapshots.destination to that URL.", "")
 	}
 	add("Start it on the same disk.", "")
-	if step.Action != actions.RenewGeneration { // which restarts the node until it is alive
+	if step.Action != actions.RenewGeneration { // that step already says to restart the node until it is alive
 		add("Wait until it is alive. Until then, this query may fail to connect.", "restatectl "+livenessQuery)
 	}
 	return round
 }
 
-// describeGate returns the question that precedes each stop of one of nodes in step.
+// describeGate returns the instruction to run whatif before each stop in a round, including which
+// answers allow the stop. nodes are the nodes that step restarts.
 func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions.Instruction {
 	gate := actions.Instruction{
 		Text:    message.New("Ask whatif on a new capture.").Append(m.describeNewCapture()),
@@ -92,7 +97,8 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 	}
 	switch {
 	case m.isGateClosedByRisk() && len(m.returningFirst) > 0:
-		// The empty node can hide the risk, and whatif then makes no exception for the repair.
+		// A node that has returned empty can hide the risk to the data. whatif then makes no exception
+		// for the repair.
 		gate.Outcome = message.New(awaitUngatedPermission + " If it keeps refusing, but reports no data at risk, " +
 			"see `restate-lint explain restarting-nodes/restarting-for-a-repair`.")
 	case m.isGateClosedByRisk():
@@ -103,14 +109,15 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 	return gate
 }
 
-// The restart gate refuses every stop while data is at risk, but the repair may need restarts, above
-// all to set a snapshot destination. The rest of this file decides when a step may restart nodes
-// without the gate. Measured with Restate 1.7.12 and 1.8.1: 27 such restarts lost no acknowledged
-// write, with a removed member in sealed segments only. The chain fixes the end of a sealed
-// segment.
+// The restart gate refuses every stop while data is at risk, but the repair may need restarts,
+// above all to set a snapshot destination. The rest of this file decides when a step may restart
+// nodes without the gate. Measured with Restate 1.7.12 and 1.8.1: 27 such restarts lost no
+// acknowledged write, with a removed member in sealed segments only. The end of a sealed segment is
+// recorded in the log metadata, so a restart cannot change it.
 
-// isGateClosedByRisk reports whether the cluster serves, and has a risk to its data that no step so
-// far is expected to end.
+// isGateClosedByRisk reports whether the restart gate would refuse restarts at this point of the
+// plan because data is at risk. That is the case if the captured cluster has such a risk but no
+// outage, and no step so far is expected to end the risk.
 func (m *model) isGateClosedByRisk() bool {
 	if !m.isAssessed() || !m.status.IsDataAtRisk() || m.status.Service == health.Outage {
 		return false
@@ -121,9 +128,17 @@ func (m *model) isGateClosedByRisk() bool {
 	return !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
 }
 
-// mayRestartUngated reports whether the gate refuses the restart of nodes, although it cannot lose a
-// write. An empty list means any node. Only a new capture shows that the repair of a stated
-// prohibition has succeeded, except that the operator can check a new segment.
+// mayRestartUngated reports whether a step may restart the given nodes although the gate refuses
+// because data is at risk. It is false if the gate does not refuse for that reason. An empty list
+// means any node.
+//
+// The restart must be unable to lose a write: all nodesets were read, no log is still covered, no
+// open segment has an absent or disabled member, and no prohibition against restarting these nodes
+// remains.
+//
+// A stated prohibition counts even after its repair, because only a new capture shows that the
+// repair has succeeded. The exception is the prohibition that ends when the logs move, because the
+// operator can check that they have new segments.
 func (m *model) mayRestartUngated(nodes []cluster.NodeID) bool {
 	if !m.isGateClosedByRisk() || !m.status.ShowsAllNodesets() {
 		return false
@@ -139,8 +154,9 @@ func (m *model) logsOpenOnExcludedNodes() []cluster.LogID {
 	return m.unmoved(logs)
 }
 
-// logsHaveLeftExcludedNodes requires that the logs move before a restart that the gate refuses, if
-// they need to and can.
+// logsHaveLeftExcludedNodes requires that the logs whose open segments have an absent or disabled
+// member are moved before an ungated restart. It also holds if they cannot be moved at once, or if
+// the capture does not prove that there are enough log servers for a new segment.
 var logsHaveLeftExcludedNodes = establishedBy(
 	"The steps that restart nodes are left out, because open segments have absent members.",
 	func(model *model, _ message.Args) actions.List {
@@ -151,8 +167,10 @@ var logsHaveLeftExcludedNodes = establishedBy(
 	},
 ).untilNextCapture()
 
-// markUngated records that the gate refuses the restarts of step, which takes nodes down, and adds
-// what the operator has to know and to check for that reason.
+// markUngated sets step.IsUngated, and adds what the operator has to know and check for a restart
+// that the gate refuses. It warns if a restart causes an outage while nodes that earlier steps
+// start are still down. It also adds a check that the open nodesets no longer contain absent or
+// disabled members. nodes are the nodes that the step restarts.
 func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 	step.IsUngated = true
 	started := lists.Filter(m.repaired, m.status.IsUnresponsive)
@@ -168,10 +186,14 @@ func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 	}
 }
 
-// MayStayDownDuring reports whether the node id, which is not alive, need not be awaited before the
-// restarts of steps[i]. That is so if the plan gives the node up, or brings it back only from that
-// step on. A node that any step simply starts is awaited: it may be the last restarted one. So is
-// a node that is to be removed, as long as its process runs.
+// MayStayDownDuring reports whether the restarts of steps[i] may go ahead while the node id is not
+// alive. The result is always false if any step simply starts that node (see isPartOfStart),
+// because it may be the node that was restarted last.
+//
+// Otherwise the result is true if the storage state of the node keeps it from starting. It is also
+// true if steps[i] or a later step gives up its disk, brings it back, or removes it. A removal
+// counts only if the node's process has stopped. Fallbacks and the steps of another branch do not
+// count.
 func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cluster.NodeID) bool {
 	names := func(step actions.Step) bool {
 		return slices.Contains(step.Args.Nodes, id) || slices.Contains(step.Args.OtherNodes, id)
@@ -190,8 +212,10 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 	return cannotStart || slices.ContainsFunc(steps[i:], settlesLater)
 }
 
-// MayReturnUnaided reports whether the stopped node id is able to start, and steps neither start it
-// nor give up its disk. A capture cannot tell its slow restart from its final stop.
+// MayReturnUnaided reports whether the stopped node id may come back without any step of the plan.
+// That is true if its storage state lets it start, and none of the given steps, apart from
+// fallbacks, starts it or gives up its disk. A capture cannot show whether such a node is
+// restarting slowly or has stopped permanently.
 func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.NodeID) bool {
 	repairs := func(step actions.Step) bool {
 		entry := definitionOf(step.Action)
@@ -201,8 +225,9 @@ func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.No
 	return !status.Evidence().Node(id).StorageState.IsOutOfService() && !slices.ContainsFunc(steps, repairs)
 }
 
-// StepsBefore returns the steps that the operator takes before steps[i]. A plan lists the pending
-// ones only until they are done. No capture shows whether the unverifiable ones are.
+// StepsBefore returns the steps that the operator must take before steps[i], without fallbacks and
+// the steps of another branch. A pending step disappears from the plan of a later capture once it
+// is done. For an unverifiable step, no capture shows whether it is done.
 func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []actions.Step) {
 	for _, step := range steps[:i] {
 		entry := definitionOf(step.Action)

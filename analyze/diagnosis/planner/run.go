@@ -22,7 +22,7 @@ type run struct {
 	// branch and when are those of the next steps. They are empty before the fork.
 	branch actions.Branch
 	when   message.Message
-	// goals are those of the whole plan.
+	// goals are all goals of the plan. The other fields refer to them by their indexes.
 	goals []remedies.Goal
 	// stageStart is the index in done of the first step of the current stage.
 	stageStart int
@@ -41,7 +41,8 @@ type run struct {
 	done  []doneStep
 	// assignments link the goals of the current stage to their steps.
 	assignments []assignment
-	// refusals are the actions so far that state why Args.Logs cannot be sealed or trimmed.
+	// refusals are the actions that replaced a step which was withheld for only some logs. Each states
+	// why its Args.Logs cannot be sealed or trimmed.
 	refusals actions.List
 	// hasEnded is true after a step that ends the plan. It is the last of done.
 	hasEnded bool
@@ -50,14 +51,15 @@ type run struct {
 // noStep takes the place of an index in run.done if there is no such step.
 const noStep = -1
 
-// A queuedAction is an action that waits for its step.
+// A queuedAction is an action that has not been turned into a step yet.
 type queuedAction struct {
 	actions.Action
-	rank int // its place in the order of the stage
-	// goals are the indexes of all goals that need the step, also as a prerequisite. Their findings
-	// show it.
+	rank int // the sort key within the stage: see ranks
+	// goals are the indexes of all goals that need the step, directly or as a prerequisite of another
+	// step. The findings of these goals list the step.
 	goals []int
-	// askers are those of goals that have the action itself. The heading of the step names them.
+	// askers are the indexes of the goals that contain the action itself, a subset of goals. The
+	// heading of the step refers to their problems.
 	askers []int
 	// follows is the index in run.done of the step that this action completes, or noStep.
 	follows int
@@ -120,8 +122,8 @@ func (r *run) planStage(members []int) []*run {
 		*r = *straight
 		r.admitRemainingOutage()
 		repairsOutage := r.model.hasOutage() && len(r.outageGoals) > 0
-		// Only a new capture shows whether there is room. If the plan begins by making it, later
-		// stages wait for that capture.
+		// Only a new capture shows whether the log metadata has room for new segments again. If the first
+		// stage with steps makes that room, later stages are left to the next report.
 		awaitsRoom := r.model.isMakingRoom() && r.stageStart == 0
 		if repairsOutage || awaitsRoom || len(r.waitingGoals) > 0 {
 			r.end(r.outageGoals)
@@ -171,11 +173,13 @@ func (r *run) planQueue() {
 	}
 }
 
-// maxRefusals limits run.refusals, and thus how often an action is retried with fewer logs.
+// maxRefusals limits the length of run.refusals, and thus how often an action is retried with fewer
+// logs.
 const maxRefusals = 6
 
-// placeOrExplain adds the steps for action, or else queues the statement of its refusal. If that
-// blocks only some logs, the action is queued again for the others.
+// placeOrExplain adds the step for action, after the steps that establish its preconditions. If a
+// precondition cannot be established, it queues the refusal instead. If the refusal concerns only
+// some logs, and the action is worth doing for the others, it also queues the action again.
 func (r *run) placeOrExplain(action queuedAction) {
 	attempt := r.clone()
 	unrepaired := attempt.place(action, 0)
@@ -192,8 +196,9 @@ func (r *run) placeOrExplain(action queuedAction) {
 	}
 }
 
-// dropBlockedLogs takes the logs for which a refusal is known out of the action, and reports
-// whether anything is left to do.
+// dropBlockedLogs removes the logs of r.refusals from an action whose entry sets isPerLog, and
+// queues each refusal that applied. It returns false if no log remains, so that the action needs no
+// step. Other actions stay unchanged.
 func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	if len(r.refusals) == 0 || !definitionOf(action.Kind).isPerLog {
 		return true
@@ -231,7 +236,8 @@ func mergeGoals(goals []remedies.Goal, members []int) (queue []queuedAction) {
 		}
 	}
 	for _, same := range lists.GroupBy(requests, func(r request) actionKey { return keyOf(r.action) }) {
-		// So far, an action serves only the goals that ask for it. withdraw adds those that depend on it.
+		// At first, an action serves only the goals that ask for it. run.withdraw later adds the goals
+		// that need it as a prerequisite.
 		askers := slices.Compact(lists.Map(same, func(r request) int { return r.goal }))
 		queue = append(queue, queuedAction{
 			Action:  mergeActions(lists.Map(same, func(r request) actions.Action { return *r.action })),
@@ -267,9 +273,10 @@ func ranks(list actions.List) []int {
 	return ranks
 }
 
-// rankOf returns the place of the action's kind in the catalog, with room for neighbours. An action
-// that forbids restarts in its own words is read before anything else is done, and one that
-// forbids a command before any step that hands over to another report.
+// rankOf returns the sort key of an action: the index of its kind in the catalog, multiplied to
+// leave gaps. There are two exceptions. An action that itself sets RiskRestart directly follows
+// RecaptureNodes, so that the operator reads it before the repairs. A NoKnownRepair with
+// RiskCommand precedes the final steps that refer the operator to another report.
 func rankOf(action *actions.Action) int {
 	const spacing = 4 // leaves a rank on either side of each kind, and one halfway to the next
 	if action.Risk == actions.RiskRestart {
@@ -285,7 +292,7 @@ func rankOf(action *actions.Action) int {
 func (r *run) enqueue(action actions.Action, goals []int, follows int) {
 	queued := r.withdraw(action, goals)
 	queued.follows = follows
-	if action.Kind == actions.NoKnownRepair { // it stands for an action of each of goals
+	if action.Kind == actions.NoKnownRepair { // it replaces an action that each of the goals asked for
 		queued.askers = queued.goals
 	}
 	i := slices.IndexFunc(r.queue, func(other queuedAction) bool { return other.rank > queued.rank })
@@ -310,8 +317,8 @@ func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
 	return queuedAction{Action: action, rank: rankOf(&action), goals: goals, askers: askers, follows: noStep}
 }
 
-// reuseEarlierStep reports whether the action is already done, and gives its goals the step that
-// did it, if there is one.
+// reuseEarlierStep reports whether the action is already done, and so needs no new step. If an
+// earlier step did it, that step is assigned to the goals of the action.
 func (r *run) reuseEarlierStep(action queuedAction) bool {
 	var step int
 	switch isDone := definitionOf(action.Kind).isDone; {
@@ -374,7 +381,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 		if unrepaired := r.placeAll(remedy, action.goals, depth+1); unrepaired != nil {
 			return unrepaired
 		}
-		if len(r.waitingGoals) > waiting { // the action waits for the next report with its prerequisite
+		if len(r.waitingGoals) > waiting { // a prerequisite was left to the next report, and so is the action
 			return nil
 		}
 	}
@@ -384,8 +391,10 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 	return nil
 }
 
-// withNextTrim returns action. If that is a trim, and its prerequisites have queued another one
-// that could follow at once, it takes that one out of the queue and returns the two merged.
+// withNextTrim merges two consecutive trims into one step. If action is a trim, and the first
+// queued action is also a trim, it removes that trim from the queue and returns the merged action.
+// The second trim may have been queued by a prerequisite of the first. In all other cases, and if a
+// precondition of the merged trim fails, it returns action unchanged.
 func (r *run) withNextTrim(action queuedAction) queuedAction {
 	if action.Kind != actions.TrimLogs || len(r.queue) == 0 || keyOf(&r.queue[0].Action) != keyOf(&action.Action) {
 		return action
@@ -412,8 +421,9 @@ func (r *run) placeAll(list actions.List, goals []int, depth int) (unrepaired *a
 	return nil
 }
 
-// prerequisitesOf returns the indexes of the steps that establish the preconditions of action: all
-// from the index start on, which were placed for it, and any earlier step that made one hold.
+// prerequisitesOf returns the indexes in r.done of the steps that establish the preconditions of
+// action. These are all steps from the index start on, which were placed for the action, and any
+// earlier step that made one of its preconditions hold.
 func (r *run) prerequisitesOf(action *actions.Action, start int) (prerequisites []int) {
 	for i := start; i < len(r.done); i++ {
 		prerequisites = append(prerequisites, i)
@@ -449,9 +459,9 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	})
 }
 
-// neededStarts returns, in ascending order, the nodes whose start the next step takes for granted.
-// The model assumes that every start succeeds, but a real node may stay down. The operator then has
-// to skip the step for action, which would fail or do harm.
+// neededStarts returns, in ascending order, the nodes that earlier steps have started, and that
+// must really be up before the step for action. The model assumes that every start succeeds, but a
+// real node may stay down. The operator then has to skip the step, which would fail or do harm.
 //
 // A step needs the nodes that earlier steps have started if one of its preconditions would fail
 // without them. It also needs the nodes that its prerequisites need, because the operator may have
@@ -479,7 +489,8 @@ func (m *model) startedNodes() []cluster.NodeID {
 	return lists.Filter(m.repaired, m.status.IsUnresponsive)
 }
 
-// originOf returns the origin of the step for action, as far as it is known before recordStage.
+// originOf returns the preliminary origin of the step for action. Plan.recordStage later sets its
+// stage, and narrows its goals.
 func (r *run) originOf(action queuedAction) StepOrigin {
 	origin := StepOrigin{Goals: action.goals}
 	if r.branch == actions.DiskKept {
@@ -488,13 +499,13 @@ func (r *run) originOf(action queuedAction) StepOrigin {
 	return origin
 }
 
-// rulesEndedBy returns, in ascending order, the rules whose findings ask for action, and for nothing
-// after it.
+// rulesEndedBy returns, in ascending order, the rules whose findings should disappear after the
+// step for action, because it is the last action that they ask for.
 func (r *run) rulesEndedBy(action queuedAction) (rules []string) {
 	for _, i := range action.askers {
 		goal := r.goals[i]
-		// Without room, the steps of other goals that need a new segment are left out, so their
-		// findings may outlast their last action.
+		// While the log metadata has no room, steps that need a new segment are withheld. The findings of
+		// other goals may therefore remain after their last action.
 		mayNeedRoom := r.model.isMakingRoom() && !goal.Actions.Has(actions.MakeRoomForLogMetadata)
 		if goal.Rule != "" && !mayNeedRoom && slices.Max(ranks(goal.Actions)) == action.rank {
 			rules = append(rules, goal.Rule)
@@ -535,13 +546,13 @@ func (r *run) complete(action queuedAction, depth int) {
 		if attempt.place(queued, depth) == nil {
 			*r = *attempt
 		} else {
-			r.enqueue(next, action.goals, last) // planQueue retries it, or states its refusal
+			r.enqueue(next, action.goals, last) // planQueue retries it, or states why it is withheld
 		}
 	}
 }
 
-// addStepsToParts adds to parts, by goal, the steps assigned to the goals of the current stage,
-// with those that they depend on and those that complete them.
+// addStepsToParts appends the steps of each goal of the current stage to parts[goal]. It includes
+// the prerequisites of these steps, and the steps that complete them.
 func (r *run) addStepsToParts(parts [][]*placedStep) {
 	for _, assigned := range r.assignments {
 		related := r.relatedSteps(assigned.step)
@@ -569,7 +580,8 @@ func (r *run) relatedSteps(step int) []int {
 	return related
 }
 
-// recordAskers narrows the origin of each step to the goals that ask for it, if any do.
+// recordAskers sets the origin of each step to the goals that ask for its action directly. A step
+// that no goal asks for keeps the goals that need it as a prerequisite.
 func (r *run) recordAskers() {
 	askers := make(map[int][]int) // by step
 	for _, assigned := range r.assignments {

@@ -14,26 +14,33 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file decides where a plan ends: where the outage ends, or where the next step depends on a
-// result. The next report plans the rest, from facts. isForNextReport decides that for each action.
+// This file decides where a plan ends: after the steps that end an outage, or before a step that
+// depends on the result of earlier steps. The report on the next capture then plans the rest from
+// the actual state. isForNextReport makes this decision for each action.
 
-// An earlyEnd is the state of a run that tries to end before the whole plan does: in an outage
-// before the round of restarts, and otherwise after the starts of the nodes that are down or
-// starting.
+// An earlyEnd is the state of a run that tries to produce a shorter plan than NewPlan does. In an
+// outage, the run ends before the round of restarts that sets the snapshot destination. Otherwise
+// it ends after the steps that start the nodes that are down, or wait for those that are starting.
 type earlyEnd struct {
-	// whole has the numbered steps of the whole plan. It is nil if the run is that of the whole
-	// plan.
+	// whole contains the numbered steps of the unshortened plan. It is nil if the run does not try to
+	// end early.
 	whole []*placedStep
-	// isReached is true once the run has left an action to the next report for this reason.
+	// isReached is true once the run has left an action to the next report because the action lies
+	// beyond the early end.
 	isReached bool
 }
 
-// UpToNextCapture returns the part of p that does not run ahead of its capture, or p itself. Such a
-// part ends with a step that asks for a new capture. It ends only where the next report is certain
-// to find the remaining steps again. The goals must be those of a check: a command such as
-// removable needs its whole plan.
+// UpToNextCapture returns a shorter plan that omits the steps which depend on a state that the
+// capture does not show yet, such as the state after a node has started. The shorter plan ends with
+// a step that asks for a new capture. The result is p itself if there are no such steps, or if
+// ending early is not safe, for example because the next report might not plan the omitted steps
+// again.
 //
-// The part is planned anew, because a step before the end is worded differently without the fork.
+// The goals of p must be those of the command check. A command such as removable needs its whole
+// plan.
+//
+// The shorter plan is computed from scratch, because its steps are worded differently without the
+// fork.
 func (p *Plan) UpToNextCapture() *Plan {
 	if !p.start.model.runsAhead(p.numbered) {
 		return p
@@ -41,11 +48,14 @@ func (p *Plan) UpToNextCapture() *Plan {
 	return p.shortenedIf((*run).mayEndEarly)
 }
 
-// UpToCaptureOfCheck is like UpToNextCapture, for other goals on a cluster whose check ends early.
-// That check has shown that the end is safe, so further goals cannot move it.
+// UpToCaptureOfCheck shortens p like UpToNextCapture, but does not test whether ending early is
+// safe. Call it only if the plan of the command check for the same cluster ends early. That plan
+// has shown that the end is safe, and further goals, such as those of an upgrade, must not move the
+// end.
 func (p *Plan) UpToCaptureOfCheck() *Plan { return p.shortenedIf((*run).hasPlaceToEnd) }
 
-// shortenedIf plans p anew with an early end. It returns p itself unless mayEnd accepts that run.
+// shortenedIf plans the goals of p again, with an early end. It returns the new plan if mayEnd
+// returns true for its finished run, and otherwise p.
 func (p *Plan) shortenedIf(mayEnd func(*run) bool) *Plan {
 	start := p.start.clone()
 	start.model.earlyEnd.whole = p.numbered
@@ -55,11 +65,15 @@ func (p *Plan) shortenedIf(mayEnd func(*run) bool) *Plan {
 	return p
 }
 
-// runsAhead reports whether some of steps rest on a state that the capture does not show yet.
+// runsAhead reports whether some of the given steps depend on a state that the capture does not
+// show yet. In an outage, that is true of the round of restarts that sets the snapshot destination.
+// Otherwise it is true if a step starts or awaits nodes, and the plan also forks, or has such a
+// round or a trim in the stage Repair.
 //
 // Measured with Restate 1.7.12 and 1.8.1: while one worker of a round was down or starting, the
-// whole plan had the operator bring back a removed node, which failed requests. In an outage, it
-// had a round of restarts without the gate, although its first step ended the outage.
+// unshortened plan told the operator to bring back a removed node, which made requests fail. In an
+// outage, that plan contained a round of restarts without the gate, although its first step ended
+// the outage.
 func (m *model) runsAhead(steps []*placedStep) bool {
 	if m.hasOutage() {
 		isRound := func(step *placedStep) bool { return step.Action == actions.ConfigureSnapshots }
@@ -73,15 +87,17 @@ func (m *model) runsAhead(steps []*placedStep) bool {
 	})
 }
 
-// mayEndEarly reports whether the finished run has ended before the whole plan, at a place where
-// that is safe.
+// mayEndEarly reports whether the finished run is a safe replacement for the whole plan. It must
+// have ended early (see hasPlaceToEnd), none of its starts may be in doubt, and the next report
+// must be certain to include each omitted step that is still needed.
 func (r *run) mayEndEarly() bool {
 	return r.hasPlaceToEnd() && !slices.ContainsFunc(r.startedNodes(), r.model.isStartInDoubt) &&
 		!slices.ContainsFunc(r.omittedSteps(), r.model.mayBeForgotten)
 }
 
-// hasPlaceToEnd reports whether the finished run has ended before the whole plan, after a start or in
-// an outage, and not within a procedure.
+// hasPlaceToEnd reports whether the finished run has reached an early end at a suitable place:
+// after starting or awaiting nodes, or in an outage. The result is false if a step has begun an
+// empty start or a fixed procedure, which must not be interrupted.
 func (r *run) hasPlaceToEnd() bool {
 	return r.model.earlyEnd.isReached && (len(r.startedNodes()) > 0 || r.model.hasOutage()) && !r.hasBegunEmptyStart()
 }
@@ -108,8 +124,9 @@ func (m *model) isStartInDoubt(id cluster.NodeID) bool {
 		m.hasDone(actions.SetAsideOtherCluster)
 }
 
-// hasBegunEmptyStart reports whether a step has prepared or made the start of a server without its
-// old data, which includes a stand-in. No capture shows how far such a procedure has come.
+// hasBegunEmptyStart reports whether a step has prepared or carried out the start of a server
+// without its old data. A stand-in counts as such a server. The plan must not end early then,
+// because no capture shows how far the procedure has come.
 func (r *run) hasBegunEmptyStart() bool {
 	return len(r.model.keptStopped)+len(r.model.inspected) > 0 || slices.ContainsFunc(r.done, func(step doneStep) bool {
 		entry := definitionOf(step.action.Kind)
@@ -117,8 +134,8 @@ func (r *run) hasBegunEmptyStart() bool {
 	})
 }
 
-// omittedSteps returns the steps of the whole plan that the current branch of the run lacks, or has
-// in other words. The last steps that only ask for a new capture do not count.
+// omittedSteps returns the steps of the whole plan that the run has not produced, or has produced
+// with different wording. It ignores the recheck, and the steps of the other branch.
 func (r *run) omittedSteps() []*placedStep {
 	return lists.Filter(r.model.earlyEnd.whole, func(step *placedStep) bool {
 		isDone := slices.ContainsFunc(r.done, func(done doneStep) bool { return done.placed.Equal(step.Step) })
@@ -126,8 +143,8 @@ func (r *run) omittedSteps() []*placedStep {
 	})
 }
 
-// mayBeForgotten reports whether the next report may lack step, although it is still needed. m is
-// the model at the end of the plan.
+// mayBeForgotten reports whether the report on the next capture may omit step although it is still
+// needed. A plan must not end before such a step. m is the model at the end of the shortened plan.
 func (m *model) mayBeForgotten(step *placedStep) bool {
 	data := m.status.Evidence().Durability
 	switch step.Action {
@@ -143,16 +160,18 @@ func (m *model) mayBeForgotten(step *placedStep) bool {
 	return false
 }
 
-// An occasion is the reason why the planner considers an action.
+// An occasion identifies the point at which the planner asks whether to leave an action to the next
+// report.
 type occasion int
 
 const (
-	fromQueue    occasion = iota // a goal asks for the action, and it is next in order
-	forOtherStep                 // the action is being placed, perhaps for the sake of another step
+	fromQueue    occasion = iota // the action was just taken from the queue
+	forOtherStep                 // the action is being placed, perhaps as a prerequisite
 )
 
-// leaveToNextReport reports whether action gets no step in this plan. Its goals then get the last
-// step of the plan.
+// leaveToNextReport decides whether action is left to the report on the next capture, and so gets
+// no step in this plan. If so, it assigns the goals of the action to the last step of the plan, and
+// returns true.
 func (r *run) leaveToNextReport(action queuedAction, why occasion) bool {
 	switch {
 	case !r.isForNextReport(&action, why):
@@ -166,7 +185,8 @@ func (r *run) leaveToNextReport(action queuedAction, why occasion) bool {
 	return true
 }
 
-// isForNextReport reports whether action depends on a result that only a new capture shows.
+// isForNextReport reports whether action must be left to the next report, because the plan has
+// ended, or because the action depends on a result that only a new capture shows.
 func (r *run) isForNextReport(action *queuedAction, why occasion) bool {
 	if r.hasEnded || r.isBeyondEarlyEnd(action, why) {
 		return true
@@ -174,8 +194,16 @@ func (r *run) isForNextReport(action *queuedAction, why occasion) bool {
 	return why == fromQueue && r.canWait(action) // a prerequisite cannot wait
 }
 
-// isBeyondEarlyEnd reports whether the run tries to end early, and action lies beyond that end. An
-// urgent step keeps its prerequisites, except for a round of restarts, a trim or an old disk.
+// isBeyondEarlyEnd reports whether the run tries to end early, and action must be left out for that
+// reason. Fallbacks and the steps of the branch DiskKept are never left out. The round of restarts
+// below is the one that sets the snapshot destination.
+//
+// In an outage, the round of restarts and all later actions are left out, provided that an earlier
+// step may have ended the outage or waits for its end.
+//
+// Without an outage, the round of restarts, a trim, and a step that needs or gives up an old disk
+// are always left out. Any other action stays if it is urgent, warns against restarts, or prepares
+// or completes a step that stays.
 func (r *run) isBeyondEarlyEnd(action *queuedAction, why occasion) bool {
 	entry := definitionOf(action.Kind)
 	model := &r.model
@@ -193,11 +221,13 @@ func (r *run) isBeyondEarlyEnd(action *queuedAction, why occasion) bool {
 	return why == fromQueue && !entry.isUrgent() && action.Risk != actions.RiskRestart
 }
 
-// endsAfterStarts reports whether the run tries to end once the nodes that are down have started.
+// endsAfterStarts reports whether the run tries to end early outside an outage. It then ends after
+// the steps that start the nodes that are down.
 func (m *model) endsAfterStarts() bool { return m.earlyEnd.whole != nil && !m.hasOutage() }
 
-// withoutRemovalsInOutage returns goals or, during an outage, a copy in which no finding ends its
-// repair with the question whether a node can be removed. The outage may need that node.
+// withoutRemovalsInOutage keeps a plan from suggesting the removal of a node that may be needed to
+// end an outage. During an outage, it returns a copy of goals without the action RecheckRemovable
+// in the goal of any finding that also has other actions. Otherwise it returns goals.
 func (m *model) withoutRemovalsInOutage(goals []remedies.Goal) []remedies.Goal {
 	if !m.hasOutage() {
 		return goals
@@ -211,8 +241,8 @@ func (m *model) withoutRemovalsInOutage(goals []remedies.Goal) []remedies.Goal {
 	})
 }
 
-// canWait reports whether an action is left to the next report, because the steps so far may have
-// ended the outage.
+// canWait reports whether action can be left to the next report, because the cluster was captured
+// in an outage that the steps so far may have ended.
 func (r *run) canWait(action *queuedAction) bool {
 	entry := definitionOf(action.Kind)
 	model := &r.model
@@ -248,8 +278,8 @@ func (r *run) canWaitInOutage(action *queuedAction) bool {
 	return model.hasMatchedCapacity() || r.isOutageOver()
 }
 
-// hasMatchedCapacity reports whether a step has matched the number of log servers, or of workers,
-// and their replication.
+// hasMatchedCapacity reports whether a step has made the log servers sufficient for the log
+// replication, or the workers for the partition replication.
 func (m *model) hasMatchedCapacity() bool { return m.hasLogServers || m.hasWorkers }
 
 func (m *model) hasOutage() bool { return m.isAssessed() && m.status.Service == health.Outage }
@@ -314,7 +344,8 @@ func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
 }
 
 // end closes the run with a step that asks for a new capture, unless its last step does so already,
-// or states that no repair is known. The last step belongs to goals, and to the goals that wait.
+// or states that no repair is known. The last step is then assigned to the given goals, and to
+// r.waitingGoals.
 func (r *run) end(goals []int) {
 	goals = slices.Concat(goals, r.waitingGoals)
 	if endsEarly := r.model.earlyEnd.isReached && !r.hasEnded; endsEarly || !r.isConcluded() {
@@ -324,8 +355,9 @@ func (r *run) end(goals []int) {
 	r.assignments = append(r.assignments, assignment{step: len(r.done) - 1, goals: goals})
 }
 
-// varyEarlyEnd words the last step of a plan that ends early. A node that is starting has
-// no other step that says what to do if it never returns.
+// varyEarlyEnd sets the text of the recheck in a plan that ends early. If the plan waits for nodes
+// that are starting, it adds what to do if they never finish, because no other step covers that
+// case.
 func varyEarlyEnd(entry *definition, model *model) {
 	entry.do = "The repair is not finished. Check a new capture, and follow its report: it has the remaining steps."
 	if starting := model.status.NodesWith(health.NodesStarting); len(starting) > 0 && model.endsAfterStarts() {

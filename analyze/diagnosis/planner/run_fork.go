@@ -27,12 +27,12 @@ func (r *run) mustForkAt(action *actions.Action) bool {
 	case hasForked, len(model.blockingRepairs()) > 0:
 		return false
 	case model.capture().HasDamagedTopology(), proofIsPossible.holds(model, action.Args) == sim.No:
-		return false // neither branch would have a step
+		return false // the steps of both branches would be withheld
 	case entry.asksForOldDisk(), entry.kind == actions.SnapshotForStandIn, entry.kind == actions.DropSegments:
 		return true
 	case entry.kind == actions.ReplaceLostNode: // its own condition suffices if no other disk is in question
-		// If the plan ends after the starts, this step only refers to removable, whose plan has the
-		// fork.
+		// If the plan ends after the starts, this step only refers the operator to the command removable,
+		// whose own plan contains the fork.
 		areNeeded := model.mayHoldRecords(action.Args.Nodes...) || r.isDeadEnd(action.Args.Nodes)
 		return !model.endsAfterStarts() && len(model.oldDiskActions()) > 0 && areNeeded
 	case !entry.givesUpDisk:
@@ -43,9 +43,10 @@ func (r *run) mustForkAt(action *actions.Action) bool {
 	return mayLoseRecords || r.asksForOldDisk
 }
 
-// isDeadEnd reports whether the plan would lead nowhere if the nodes ids do not start: its trim
-// needs them for a write quorum, and it cannot refer to removable, because it is the plan of that
-// command.
+// isDeadEnd reports whether the plan would leave the operator without a next step if the given
+// nodes do not start. That is the case if one of them belongs to a segment that lacks the write
+// quorum for a trim, and the plan itself prepares the removal of one of them. The plan cannot then
+// refer to the command removable, which would print the same plan.
 func (r *run) isDeadEnd(ids []cluster.NodeID) bool {
 	removesNodes := func(next queuedAction) bool {
 		return next.Kind == actions.RecheckRemovable && lists.Overlap(next.Args.Nodes, ids)
@@ -68,8 +69,11 @@ func (r *run) planFork() (kept *run) {
 	return kept
 }
 
-// moveRecheckOutOfFork takes the last step of the branch kept out of the fork, if the branch lost
-// ends with the same request for a new capture, or with one that does not say how to take it.
+// moveRecheckOutOfFork lets both branches share one final step, which then follows the fork. kept
+// and lost are the runs of the branches DiskKept and DiskLost. The last step of kept becomes the
+// shared step if lost ends with the same request for a new capture, or with a request that adds
+// nothing to it. If lost ends with CaptureAgain, which does not explain how to capture, the recheck
+// of kept is appended to it. No branch is left without a step.
 func moveRecheckOutOfFork(kept, lost *run) {
 	recheck, other := kept.done[len(kept.done)-1], &lost.done[len(lost.done)-1]
 	isCheck := recheck.action.Kind == actions.CheckAgain
@@ -97,8 +101,9 @@ func (r *run) stepsInBranch() int {
 	return len(lists.Filter(r.done, func(step doneStep) bool { return step.placed.Branch == r.branch }))
 }
 
-// stepsOfStage returns each step of the current stage once, in order. branches is the result of
-// planStage. The last branch has all steps that precede or follow the fork.
+// stepsOfStage returns the steps of the current stage in the order in which they are printed: those
+// before the fork, the branch DiskKept, the branch DiskLost, and those after the fork. branches is
+// the result of planStage. The steps outside the fork are taken from its last run.
 func stepsOfStage(branches []*run) []*placedStep {
 	stepsOf := func(r *run) []*placedStep {
 		return lists.Map(r.done[r.stageStart:], func(step doneStep) *placedStep { return step.placed })
@@ -126,16 +131,17 @@ func (r *run) splitQueueAtFork() (starts actions.List, rest []queuedAction) {
 	return starts, rest
 }
 
-// withOtherDisks returns starts, followed by the actions for the other disks that may have records:
-// those of the dead log servers that starts omits, and those of oldDiskActions. A plan forks only
-// once, so it has to ask about every disk, even if no goal does.
+// withOtherDisks returns starts, followed by actions that bring back all other disks that may hold
+// records: the disks of the deadLogServers that starts omits, and those of oldDiskActions. A plan
+// forks only once, so the fork has to cover every disk, even one that no goal asks for.
 func (m *model) withOtherDisks(starts actions.List) actions.List {
 	unstarted := lists.Without(m.deadLogServers(), diskOwners(starts))
 	return slices.Concat(starts, remedies.StartActions(m.status, unstarted...), m.oldDiskActions())
 }
 
 // planDiskKept adds the branch that brings back the old disks, and leaves the other repairs to the
-// next report. usingDisks are the actions that do so, and rest are the other queued ones.
+// next report. usingDisks are the actions that bring back the disks. rest are the other queued
+// actions, of which only RecheckRemovable gets a step.
 func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals []int) {
 	r.enterBranch(actions.DiskKept, diskOwners(usingDisks))
 	r.queue = lists.Filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
@@ -188,7 +194,8 @@ func (r *run) planBeforeFork() {
 		}
 	}
 	r.queue = slices.Concat(rest, r.queue)
-	// Even a disk that exists may take long to bring back.
+	// Save the records that only running replicas have before the fork, because even a disk that
+	// exists may take long to bring back.
 	if attempt := r.clone(); attempt.placeAll(replicasAreSaved.remedy(&r.model, message.Args{}), nil, 0) == nil {
 		*r = *attempt
 	}
@@ -249,7 +256,7 @@ func (m *model) absentNeededMembers() (ids []cluster.NodeID) {
 	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
 		ids = append(ids, m.absentMembers(segment.Placement)...)
 	}
-	for _, log := range allLogs(m.capture()) { // the nodes may know later segments than the store
+	for _, log := range allLogs(m.capture()) { // the nodes' cached metadata may be newer than the store's
 		ids = append(ids, m.absentMembers(m.status.LatestSegment(log).Placement)...)
 	}
 	return ids
@@ -308,8 +315,9 @@ var oldNamesAreFree = establishedBy("{nodes} cannot return while a new node id h
 		return actions.ReleaseNodeName.UnlessEmpty(message.Nodes(model.nodesOnRetainedVolumes()...))
 	})
 
-// nodesOnRetainedVolumes is OnRetainedVolumes for all nodes that are down, or that a supervisor may
-// have started only for a moment.
+// nodesOnRetainedVolumes returns the nodes that probably exit because they use the volume of a
+// removed node (see remedies.OnRetainedVolumes). It considers the nodes that are down, and those
+// that a supervisor may have started only for a moment.
 func (m *model) nodesOnRetainedVolumes() []cluster.NodeID {
 	justStarted := m.status.NodesWith(health.NodesRestarted, health.NodesStarting, health.CrashLoop)
 	return remedies.OnRetainedVolumes(m.status, lists.SortedUnion(m.status.Unresponsive, justStarted))

@@ -12,9 +12,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// This file words the list of checks that precedes a step.
+// This file produces the text of the checks that precede a step.
 
-// A checkTemplate has the templates for an actions.Instruction. Only text is required.
+// A checkTemplate contains the templates for one check, from which expand builds an
+// actions.Instruction. Only text is required.
 type checkTemplate struct {
 	text, command, outcome message.Template
 	// isAboutLiveness is true if the check asks which nodes are up.
@@ -36,8 +37,9 @@ func (d *definition) addOwnCheck(check checkTemplate) {
 	d.ownChecks = append(slices.Clip(d.ownChecks), check)
 }
 
-// addChecks sets the preconditions of step, from step.Checks and the checks of the entry. If both
-// ask which nodes are up, only the stricter or more specific check stays.
+// addChecks appends the text of each check to step.Preconditions: first the checks in step.Checks,
+// then the entry's ownChecks. If several ask which nodes are up, it keeps only the strictest or
+// most specific one.
 func (d *definition) addChecks(model *model, step *actions.Step, args *message.Args) {
 	asks := func(check actions.Check) bool { return slices.Contains(step.Checks, check) }
 	addQuery := func(check actions.Instruction) { // for a check whose command, if any, runs restatectl
@@ -100,8 +102,9 @@ func (d *definition) addStartCheck(step *actions.Step, needed []cluster.NodeID) 
 	step.Preconditions = append(step.Preconditions, withAddress(check.expand(message.Nodes(needed...)), d.address))
 }
 
-// withAddress makes the restatectl command of check ask the node at address instead of localhost,
-// unless either is empty. Unlike --single-address, the option overrides RESTATECTL_ADDRESS.
+// withAddress returns check with the option --address appended to its restatectl command, so that
+// the command queries that node instead of localhost. It returns check unchanged if the address or
+// the command is empty. Unlike --single-address, the option overrides RESTATECTL_ADDRESS.
 func withAddress(check actions.Instruction, address string) actions.Instruction {
 	if address != "" && len(check.Command) > 0 {
 		check.Command = check.Command.Append(message.New("--address {}", address))
@@ -127,7 +130,8 @@ func (m *model) describeLivenessCheck(isSeal bool) actions.Instruction {
 	return actions.Instruction{Text: m.askWhetherNodesAreUp(), Command: message.New(statusCommand), Outcome: outcome}
 }
 
-// describeRestartCheck returns the check actions.NoRestarts.
+// describeRestartCheck returns the check actions.NoRestarts, with which the operator confirms that
+// all nodes are up, and that none has restarted since the export.
 func (m *model) describeRestartCheck() actions.Instruction {
 	return actions.Instruction{
 		Text:    m.askWhetherNodesAreUp().Append(message.New("The uptimes must show no restart since the export.")),
@@ -137,8 +141,9 @@ func (m *model) describeRestartCheck() actions.Instruction {
 	}
 }
 
-// checkNoNodesetHas returns the check that the logs have left Args.Nodes, because `logs
-// reconfigure` exits with 0 even if it fails. danger names what could lose writes otherwise.
+// checkNoNodesetHas returns the check that none of Args.Nodes is still in the nodeset of an open
+// segment. It is needed because `logs reconfigure` exits with 0 even if it fails. danger is the
+// subject of the warning "... could lose acknowledged writes", for example "a restart".
 func checkNoNodesetHas(danger message.Template) checkTemplate {
 	return checkTemplate{
 		text:    "Check that no nodeset has {any}.",
@@ -147,9 +152,9 @@ func checkNoNodesetHas(danger message.Template) checkTemplate {
 	}
 }
 
-// newCapture is the input of each step that checks the cluster again. A capture does not record
-// whether it was taken through `kubectl exec` or `ssh`, so the pipeline that takes another one is
-// never the command of a step.
+// newCapture is the name of the file that each step reads which checks the cluster again. The
+// command that creates the file is never the command of a step, because a capture does not record
+// whether it was taken through `kubectl exec` or `ssh`.
 const newCapture = actions.NewCapture
 
 // CaptureAddress returns the addresses through which capture was taken, separated by commas. It
@@ -163,8 +168,9 @@ func CaptureAddress(capture *evidence.Capture) string {
 	return wording.Join(lists.Filter(addresses, message.IsShellSafeAddress), ",")
 }
 
-// describeNewCapture returns the sentence that says how to take newCapture. It keeps the operator
-// from capturing another server, such as a development server on the operator's machine.
+// describeNewCapture returns the instruction for taking the capture newCapture. It refers to the
+// address used before, so that the operator does not capture another server by mistake, such as a
+// development server on the local machine.
 func (m *model) describeNewCapture() message.Message {
 	if address := CaptureAddress(m.capture()); address != "" {
 		return message.New("Take "+newCapture+" in the same way as before (through {}, on the same machine or pod).",

@@ -28,9 +28,11 @@ func varyReachability(entry *definition, model *model, args *message.Args) messa
 	return model.suspectReturnedIDs(lists.SortedUnion(args.Nodes, args.OtherNodes))
 }
 
-// suspectReturnedIDs returns the second reading for those of the unreachable nodes ids that a peer
-// refuses as shut down, or nil. Measured with Restate 1.8.1: two peers refused a returned id and a
-// third accepted it, until the node restarted once more.
+// suspectReturnedIDs returns an alternative explanation for unreachable nodes: the network is
+// intact, but the id was once removed and has returned. It applies to those of the given nodes that
+// run, and that a peer refuses as shut down. The result is nil if there are none. Measured with
+// Restate 1.8.1: two peers refused a returned id and a third accepted it, until the node restarted
+// once more.
 func (m *model) suspectReturnedIDs(ids []cluster.NodeID) message.Message {
 	refused := lists.Filter(ids, func(id cluster.NodeID) bool {
 		return m.status.IsUp(id) && m.status.Evidence().Node(id).RefusedAsShutDown
@@ -145,7 +147,7 @@ func isOtherRelease(registered cluster.Release, exit *serverlog.Message) bool {
 	return exit != nil && !registered.IsZero() && !exit.Process.Release.IsZero() && registered != exit.Process.Release
 }
 
-// varyDownloadHint is the variant that names the harmless cause, if a replica on Args.Nodes or of
+// varyDownloadHint adds that the delay may be harmless, if a replica on Args.Nodes or of
 // Args.Partitions may be downloading a snapshot.
 func varyDownloadHint(_ *definition, model *model, args *message.Args) message.Message {
 	if !model.isAssessed() || model.capture().Live == nil {
@@ -161,8 +163,9 @@ func varyDownloadHint(_ *definition, model *model, args *message.Args) message.M
 	return message.New(remedies.DownloadAdvice)
 }
 
-// varyUnreadyReplicas only asks to wait if all overdue replicas on Args.Nodes wait for the nodes to
-// load a shorter chain. Their server logs then have no error.
+// varyUnreadyReplicas replaces the search for an error by a short wait, if each of Args.Nodes has
+// overdue replicas, and all of these wait in segments that have just left the log metadata. Their
+// server logs then contain no error. Otherwise it calls varyDownloadHint.
 func varyUnreadyReplicas(entry *definition, model *model, args *message.Args) message.Message {
 	if !model.isAssessed() || model.capture().Live == nil {
 		return nil
@@ -191,7 +194,9 @@ func quoteExitErrors(_ *definition, model *model, args *message.Args) message.Me
 	return quoteServerLogs(model.capture(), lists.Map(args.Nodes, model.capture().ExitError))
 }
 
-// varyLoggedError is quoteExitErrors, and adapts the instruction to two errors about the cluster name.
+// varyLoggedError quotes the errors with which Args.Nodes exited, and adapts the instruction to two
+// errors about the cluster name. If all nodes were refused by a metadata server on standby, they
+// only need another start. After a mismatch of the name, the nodes need their own data directories.
 func varyLoggedError(entry *definition, model *model, args *message.Args) message.Message {
 	exits := lists.Filter(lists.Map(args.Nodes, model.capture().ExitError),
 		func(exit *serverlog.Message) bool { return exit != nil })
@@ -211,9 +216,10 @@ func varyLoggedError(entry *definition, model *model, args *message.Args) messag
 	return quotes
 }
 
-// quoteUnhandledExits returns the errors with which server logs end, for the first step that starts
-// servers, if the capture does not show which nodes are down. Otherwise each error has a step of its
-// own, and the result is nil.
+// quoteUnhandledExits quotes the fatal errors with which the captured server logs end, for the
+// first step of a plan that starts servers. kind is the action of the step being built. The result
+// is nil for any other step. It is also nil if the capture shows which nodes are down, because each
+// error then has a step of its own.
 func (m *model) quoteUnhandledExits(kind actions.Kind) message.Message {
 	starts := func(kind actions.Kind) bool { return definitionOf(kind).starts != noServer }
 	if m.isAssessed() && !m.status.Has(health.OnlyDataDirs) || !starts(kind) || slices.ContainsFunc(m.actions, starts) {
