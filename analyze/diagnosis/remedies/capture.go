@@ -86,7 +86,7 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 		return actions.Of(actions.DiagnoseStoreAccess)
 	}
 	kinds := actionsByCaptureFailure[reason]
-	if wasProvisioned(t.snapshot) { // so the store is damaged
+	if wasProvisioned(t.snapshot) { // a server that asks to be provisioned then has a damaged store
 		kinds = lists.Filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
 	}
 	list := actions.Of(kinds...)
@@ -101,9 +101,10 @@ func isLostEncoding(logged *serverlog.Message) bool {
 	return logged.Reason == serverlog.ReasonLostEncoding
 }
 
-// finishStartup returns the actions for a server that has joined its cluster, and is not ready.
-// Measured with Restate 1.8.1: a server waits without an error for a partition table that is missing
-// or cannot be decoded, and became ready without a restart once the object had its header again.
+// finishStartup returns the actions for a server that has joined its cluster, but is not ready.
+// Measured with Restate 1.8.1: a server waits without logging an error if the partition table is
+// missing or cannot be decoded. It became ready without a restart once the table's object in the
+// bucket had its Content-Encoding header again.
 func finishStartup(server *evidence.Observation) actions.List {
 	list := actions.Of(actions.StartPossiblePeers)
 	if !server.LacksPartitionTable {
@@ -120,8 +121,9 @@ func finishStartup(server *evidence.Observation) actions.List {
 	return list
 }
 
-// restoreEncodingUnasked returns RestoreContentEncoding for a cluster in which no node can be asked
-// which objects it fails to decode. The instruction begins with the sentence finding.
+// restoreEncodingUnasked returns the action RestoreContentEncoding for a cluster in which no node
+// can be asked which objects it fails to decode. The operator inspects the bucket instead. The
+// given finding is a sentence that states the evidence, and begins the instruction.
 func restoreEncodingUnasked(finding string) actions.Action {
 	return actions.RestoreContentEncoding.Described("{} Set it again on each metadata object for which "+
 		"`aws s3api head-object` shows none. Replace OBJECT with its s3:// URL. "+
@@ -129,8 +131,10 @@ func restoreEncodingUnasked(finding string) actions.Action {
 		"they have the word `version` in their first ten bytes, and this header would make them unreadable.", finding)
 }
 
-// IsClusterSilent reports whether no server returned metadata, for a reason that an existing cluster
-// without a metadata quorum can have. It is false if the cluster may never have been provisioned.
+// IsClusterSilent reports whether the capture got no metadata from any server, in a way that fits
+// an existing cluster which has lost its metadata quorum. A refused connection is an example. If a
+// server responded that it is not provisioned or not ready, the result is true only if the capture
+// proves that the cluster was provisioned.
 func IsClusterSilent(status *health.Status) bool {
 	cause := cmp.Or(status.Find(health.NoResponse).Cause, status.Find(health.NothingCaptured).Cause)
 	switch evidence.FailureReason(cause) {
@@ -142,8 +146,9 @@ func IsClusterSilent(status *health.Status) bool {
 	return false
 }
 
-// wasProvisioned reports whether a captured data directory has the fingerprint of a cluster, or a
-// server has a node id, according to its response or its log.
+// wasProvisioned reports whether the capture proves that the cluster was once provisioned: a
+// captured data directory contains the fingerprint of a cluster, or the response or the log of a
+// server shows that it has a node id.
 func wasProvisioned(capture *evidence.Capture) bool {
 	hasID := func(process *serverlog.Process) bool { return process.Node.ID != 0 }
 	showsID := func(log *serverlog.Log) bool { return slices.ContainsFunc(log.Processes, hasID) }
@@ -183,8 +188,8 @@ func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	return list
 }
 
-// reachNodes returns the one action for all requests that the capturing machine could not deliver.
-// first is one of them.
+// reachNodes returns a single action for all requests that the capturing machine could not deliver.
+// It chooses the action by the failure of first, which is one of these requests.
 func (t *triage) reachNodes(first health.LostEvidence) actions.Action {
 	reason := first.Undelivered
 	if record := t.snapshot.Record; record != nil && reason.IsTLSFailure() {
@@ -204,7 +209,9 @@ func (t *triage) reachNodes(first health.LostEvidence) actions.Action {
 	return t.repeatWithTLS(first, CertificateAdvice)
 }
 
-// repeatWithTLS returns the action that gives advice, quotes the TLS error, and repeats request.
+// repeatWithTLS returns an action for a request that failed because of TLS. Its instruction
+// consists of the given advice and the quoted TLS error. Its command repeats the request, to test
+// the connection.
 func (t *triage) repeatWithTLS(request health.LostEvidence, advice message.Template) actions.Action {
 	action := actions.RepeatRequest.Described(advice)
 	action.Do = action.Do.Append(t.status.QuoteTLSError()).Append(message.New("This command tests the connection."))
@@ -237,7 +244,8 @@ func repeatAction(request health.LostEvidence) actions.Action {
 	return action
 }
 
-// recaptureAdvice has the instructions for evidence that a repetition of one request cannot supply.
+// recaptureAdvice maps a reason for a failed request to an instruction for a new capture. It
+// contains the reasons for which merely repeating the request would not help.
 var recaptureAdvice = map[evidence.FailureReason]message.Template{
 	evidence.NotSent: "Capture again, with the script of this version of restate-lint, on a machine of the cluster. " +
 		"The script can ask only nodes that advertise an HTTP(S) URL or HOST:PORT.",
@@ -246,7 +254,8 @@ var recaptureAdvice = map[evidence.FailureReason]message.Template{
 		"If you did, a worker may still write to a previous destination: a correction needs a restart of that worker.",
 }
 
-// CertificateAdvice says what restatectl 1.7.12 needs for a TLS connection.
+// CertificateAdvice tells the operator which environment variables restatectl 1.7.12 needs for a
+// TLS connection.
 const CertificateAdvice = "Where the capture script runs, set RESTATECTL_TLS_CA to the file with the CA certificate " +
 	"of the cluster. If the nodes require client certificates, also set RESTATECTL_TLS_CERT and RESTATECTL_TLS_KEY. " +
 	"Then capture again, with the address that a node advertises."

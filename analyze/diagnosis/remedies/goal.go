@@ -13,8 +13,8 @@ type Goal struct {
 	Fault *health.Condition
 	// Rule is the rule of the finding that the actions resolve, or "".
 	Rule string
-	// IsAboutInput is set for an Unnumbered goal that concerns a damaged file. Its steps apply
-	// wherever the plan for the cluster ends.
+	// IsAboutInput is set for an Unnumbered goal that concerns a damaged input file, and not the
+	// cluster. The planner gives it its steps even if the plan for the cluster has ended or forked.
 	IsAboutInput bool
 }
 

@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// OldDiskWarning belongs to every step that asks for the old disk of a node. In both measured runs,
-// a member that returned from a volume snapshot lost writes that the other members had.
+// OldDiskWarning is part of every step that asks for the old disk of a node. In both measured runs,
+// writes that the other members had were lost after a member returned from a volume snapshot.
 const OldDiskWarning = "A backup or a volume snapshot is not the old disk: it can lose acknowledged writes."
 
 // OwnDiskActions returns the actions that come first if a snapshot and a trim may not be enough to
@@ -89,8 +89,8 @@ func WaitsForAbsentNodes(facts *sim.ClusterEvidence, partition *durability.Parti
 	return hasReplicas && !HasActiveReplica(facts, partition) && len(soleHolders(facts, partition)) > 0
 }
 
-// HasActiveReplica reports whether a replica of p has finished its replay, and so has all records of
-// the sealed segments.
+// HasActiveReplica reports whether a replica of p has finished its first replay of the log, and so
+// has applied all records of the sealed segments.
 func HasActiveReplica(facts *sim.ClusterEvidence, p *durability.Partition) bool {
 	return slices.ContainsFunc(facts.Capture.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool {
 		return p.IsActiveOn(r.Node.ID)

@@ -60,8 +60,10 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 	)
 }
 
-// createFirstLogs returns the action after which a new cluster has its logs. Missing nodes are
-// conditions of their own.
+// createFirstLogs returns the action for a new cluster that has not created its logs yet. That is a
+// switch to replicated logs if the in-memory provider is the cause, and otherwise a wait for the
+// leaders. There is no such wait during an outage or while nodes are starting, because those
+// conditions have their own remedies.
 func (t *triage) createFirstLogs(uncreated *health.Condition) actions.List {
 	if uncreated.Cause == health.CauseInMemoryProvider {
 		return actions.List{ReplicateLogsAction(len(t.nodesetCandidates()))}
@@ -209,8 +211,9 @@ func showsNewerRelease(capture *evidence.Capture) bool {
 	return len(capture.Nodes.Registered(runsNewer)) > 0 || slices.ContainsFunc(capture.Markers, ranNewer)
 }
 
-// restoreLeaders returns the actions for those of the stopped partitions that are stalled or
-// delayed, or whose leader election is frozen.
+// restoreLeaders returns the actions that give the stopped partitions a working leader. Depending
+// on the partition, they unfreeze its leader election, wait for a delayed replica or an election,
+// or restart the nodes on which it is stalled.
 func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
@@ -229,7 +232,8 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 			list = append(list, actions.AwaitNewLeaders.Described(
 				"Wait a minute for new leaders: the capture was taken during a start or an election."))
 		case state.Leader == sim.NoNode && len(t.evidence.Durability.Partition(id).AheadOfLog) > 0:
-			// A parked replica stays parked, and its restart can move the partition to older state.
+			// Do not restart: a replica that is parked because it is ahead of its log stays parked, and its
+			// restart can move the partition to a replica with older state.
 		case state.Leader == sim.NoNode:
 			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
 			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)

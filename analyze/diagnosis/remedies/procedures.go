@@ -25,9 +25,13 @@ func StartActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 	return append(list, actions.StartNodes.UnlessEmpty(message.Nodes(exited...))...)
 }
 
-// prepareStart returns those of the unresponsive nodes that can simply be started, and the actions
-// of nodes whose addresses answer for another cluster, that logged a fatal error, or whose processes
-// may be hung, or running behind a network partition or at another address.
+// prepareStart splits the given unresponsive nodes by what their start needs. exited are the nodes
+// that a plain StartNodes can start.
+//
+// list contains the actions that replace that start for a node that has logged a fatal error, that
+// may still be running, that is a voter which was never reached, or at whose address another
+// cluster responds. It also contains the actions that precede the start: killing a process that may
+// be hung, and stopping a server that occupies the address without having joined.
 func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
 	facts := status.Evidence()
 	strayed := status.HeldByOtherCluster(ids)
@@ -64,9 +68,10 @@ func CompactActions(capture *evidence.Capture, trim actions.Action) actions.List
 	return actions.List{actions.CompactStorage.For(message.Logs(trim.Args.Logs...))}
 }
 
-// LostDataActions returns the actions of the log servers ids, which lost their data. Either their
-// old disks are restored, if those have records that are still needed, or the actions retire are
-// done and the nodes rejoin with empty disks.
+// LostDataActions returns the actions for the given log servers, which have lost their data. The
+// operator either restores their old disks, if those have records that are still needed, or lets
+// the nodes rejoin with empty disks. The parameter retire lists the actions that precede such an
+// empty start.
 func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.NodeID) actions.List {
 	marked := lists.Filter(ids, func(id cluster.NodeID) bool {
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
@@ -108,9 +113,13 @@ func RepairDocumentActions(kind documents.Kind) actions.List {
 		actions.RepairStoredDocument.For(message.Args{Document: kind})}
 }
 
-// TakenAddressActions returns the actions for a node that is down, or nil unless another node runs at
-// its address. The first action finds out whether these are one server or two, and each of the
-// others states for which result it is. A node that the operator has drained only has to be removed.
+// TakenAddressActions returns the actions for a node that is down while another node runs at its
+// address. It returns nil if no node does.
+//
+// The first action has the operator find out whether the two nodes are one renamed server or two
+// servers. Each further action states for which answer it applies. There are two exceptions: a node
+// that the operator has drained only has to be removed, and no repair is known for a new voter that
+// was never reached.
 func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.List {
 	running := status.NodeAtAddressOf(down)
 	if running == nil {
@@ -124,13 +133,14 @@ func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.Li
 		return actions.List{unreachableVoterAction(status, down.ID)}
 	}
 	list := actions.List{actions.IdentifyServer.For(args), actions.StartAtFreeAddress.For(args)}
-	if running.ID < down.ID { // a renamed server would have its first name back
+	if running.ID < down.ID { // if it is one server, it already runs under its first name
 		return append(list, actions.RemoveLeftoverNode.For(args))
 	}
 	return append(list, RestoreNameAction(down, running), actions.RemoveReplacedNode.For(args))
 }
 
-// unreachableVoterAction returns the action for a new voter that cannot listen at its registered
+// unreachableVoterAction returns the action that states that no repair is known, and forbids
+// restarts. It is for a new voter of the metadata store that cannot listen at its registered
 // address. Measured with Restate 1.8.1: a start at a free address did not bring the quorum back.
 func unreachableVoterAction(status *health.Status, id cluster.NodeID) actions.Action {
 	running := status.Evidence().NodesWhere(func(n *sim.Node) bool { return status.IsUp(n.ID) })
@@ -143,8 +153,9 @@ func unreachableVoterAction(status *health.Status, id cluster.NodeID) actions.Ac
 	}
 }
 
-// RestoreNameAction returns the action that gives the server which runs as renamed the name of
-// original back.
+// RestoreNameAction returns the action that gives a renamed server its first node-name back.
+// original is the server's entry in the nodes configuration under that name, and renamed is the
+// entry under which it runs now.
 func RestoreNameAction(original, renamed *snapshots.Node) actions.Action {
 	return actions.RestoreNodeName.For(message.Args{
 		Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID},
@@ -159,8 +170,8 @@ func membersAmong(status *health.Status, ids ...cluster.NodeID) []cluster.NodeID
 	return RecordHolders(noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...))
 }
 
-// RecordHolders returns, in ascending order, the nodes of index that are members of an untrimmed
-// segment.
+// RecordHolders returns, in ascending order, those of the nodes in index that are members of an
+// untrimmed segment, and so may hold records that are still needed.
 func RecordHolders(index *noderefs.Index) []cluster.NodeID {
 	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
 		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
@@ -177,8 +188,8 @@ func logsNaming(capture *evidence.Capture, ids ...cluster.NodeID) (logs []cluste
 	return lists.SortedUnion(logs)
 }
 
-// ConfigureSnapshotsAction returns the action that gives all workers one snapshot destination. It
-// names the nodes that have to restart for that, unless all do.
+// ConfigureSnapshotsAction returns the action that gives all workers one snapshot destination. Its
+// Args.Nodes are the workers that have to restart for that. An empty list means all nodes.
 func ConfigureSnapshotsAction(status *health.Status) actions.Action {
 	facts := status.Evidence()
 	nodes := facts.Durability.WorkersLackingDestination()
@@ -223,14 +234,15 @@ func ReplicateLogsAction(logServers int) actions.Action {
 	return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 2}})
 }
 
-// recreateAction returns the action to recreate the first of candidates, which must not be empty.
-// The command names a single node, because each recreation loses copies.
+// recreateAction returns the action that starts the first of candidates with an empty disk. The
+// list must not be empty. The action applies to only one node, because each empty start gives up
+// that node's copies.
 func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
-// ExtendMetadataAddresses returns the action that adds servers to the metadata addresses of the
-// nodes clients.
+// ExtendMetadataAddresses returns the action that adds the addresses of the given servers to the
+// setting metadata-client.addresses on each of the given clients, and restarts the clients.
 func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
 	action := actions.RestartWithChange.For(message.Nodes(clients...))
 	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(

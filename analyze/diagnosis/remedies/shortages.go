@@ -24,9 +24,10 @@ func RemovalShortages(status *health.Status, leaving ...cluster.NodeID) (logServ
 	return LogServerShortage(status, configured, takesRecords), WorkerShortage(status, configured, leaving)
 }
 
-// LogServerShortage returns why the nodes for which takesRecords is true cannot satisfy a log
-// replication, whose zero value means the configured one. It returns nil if they can, or if status
-// is not assessed.
+// LogServerShortage checks whether the log servers for which takesRecords returns true can satisfy
+// the given log replication. The zero replication means the configured one. It returns the shortage
+// if they cannot, or if Restate may reject the nodeset that it selects. It returns nil otherwise,
+// and if status is not assessed.
 func LogServerShortage(
 	status *health.Status, replication cluster.Replication, takesRecords func(*snapshots.Node) bool,
 ) *Shortage {
@@ -40,9 +41,10 @@ func LogServerShortage(
 	return shortageOf(replication, cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)))
 }
 
-// WorkerShortage returns why the active workers other than leaving cannot satisfy a partition
-// replication, whose zero value means the configured one. It returns nil if they can, or if status
-// is not assessed.
+// WorkerShortage checks whether the active workers, without those in leaving, can satisfy the given
+// partition replication. The zero replication means the configured one. It returns the shortage if
+// they cannot. It returns nil if they can, if status is not assessed, or if the partition table is
+// unknown.
 func WorkerShortage(status *health.Status, replication cluster.Replication, leaving []cluster.NodeID) *Shortage {
 	metadata := status.Evidence().Capture.EffectiveMetadata()
 	if !status.IsAssessed() || metadata.Partitions == nil {

@@ -33,9 +33,10 @@ func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 	})
 }
 
-// UnneededNodes returns those of UnusedDownNodes that the cluster can lose permanently: it keeps
-// their roles, enough capacity and a metadata address for every node, and can rebuild every
-// partition. The operator may start or remove them.
+// UnneededNodes returns those of UnusedDownNodes that the cluster can lose permanently. Without
+// them, each of their roles still runs on another node, there are enough log servers and workers,
+// every node can still find a metadata server, and every partition can be rebuilt. The operator may
+// either start or remove these nodes.
 func UnneededNodes(status *health.Status) []cluster.NodeID {
 	facts := status.Evidence()
 	unused := lists.Filter(UnusedDownNodes(status), func(id cluster.NodeID) bool {
@@ -66,9 +67,10 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 	})
 }
 
-// mayNeedFormerReplica reports whether some partition may depend on the store of a former replica,
-// because it is not known to be rebuildable, or a replica on a running node is not active. An
-// active replica has its state, so its lag is left to the gate, and changes no finding.
+// mayNeedFormerReplica reports whether some partition may depend on the partition store of a former
+// replica. That is assumed if the partition is not known to be rebuildable, or if one of its
+// replicas on a running node is not active. An active replica already has the partition's state, so
+// its lag is ignored here: only the gate considers it, and it changes no finding.
 func mayNeedFormerReplica(status *health.Status) bool {
 	facts := status.Evidence()
 	return slices.ContainsFunc(facts.Durability.Partitions(), func(p *durability.Partition) bool {
