@@ -7,8 +7,9 @@ import (
 	"restate-lint/snapshots/evidence/repository"
 )
 
-// LogSealedBefore returns the log of the snapshot latest, if that log is sealed and the snapshot
-// includes records beyond its end. Otherwise it returns nil.
+// LogSealedBefore checks whether a partition's latest snapshot is newer than its log. It returns
+// that log if its chain ends with a seal marker, and the snapshot includes records beyond the
+// sealed end. Otherwise it returns nil.
 func LogSealedBefore(capture *evidence.Capture, latest *repository.LatestSnapshot) *snapshots.Log {
 	id := cluster.LogID(latest.Partition) // by default, log and partition have the same id
 	if partition := capture.Partitions.Get(latest.Partition); partition != nil {

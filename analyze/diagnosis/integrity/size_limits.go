@@ -18,9 +18,11 @@ const (
 	defaultMessageLimit = 32 << 20
 	// legacyMessageLimit is the fixed limit of earlier releases.
 	legacyMessageLimit = 4 << 20
-	// dynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
+	// dynamoDBItemLimit is the size in bytes of the largest item that DynamoDB stores. No setting
+	// changes it.
 	dynamoDBItemLimit = 400 << 10
-	// fullPercent is the share of the message size limit from which Restate refuses to write.
+	// fullPercent is the percentage of the message size limit at which Restate begins to refuse writes
+	// of a document.
 	fullPercent = 95
 )
 
@@ -31,7 +33,8 @@ const (
 	clientLimitSetting   = "metadata-client.message-size-limit"
 )
 
-// A LimitKind states what a SizeLimit applies to.
+// A LimitKind identifies what a SizeLimit applies to: Restate's messages, reads from etcd, requests
+// to etcd, or items in DynamoDB.
 type LimitKind int
 
 // The values of LimitKind.
@@ -45,18 +48,21 @@ const (
 // A SizeLimit is a limit on the stored size of a metadata document.
 type SizeLimit struct {
 	Kind LimitKind
-	// Bytes is 0 if only a rejected write shows the limit.
+	// Bytes is the limit. It is 0 if the value is unknown, because the only evidence is a rejected
+	// write.
 	Bytes int64
-	// Setting raises the limit. It is empty if the limit is fixed.
+	// Setting is the name of the option that raises the limit. It is empty if the limit is fixed.
 	Setting string
 	// IsAssumed is true if Bytes is a default that the capture does not confirm.
 	IsAssumed bool
 }
 
-// HasSize reports whether l has a value in bytes, as opposed to being known from a rejected write.
+// HasSize reports whether the value of the limit is known. It is not if the only evidence of the
+// limit is a rejected write.
 func (l SizeLimit) HasSize() bool { return l.Bytes > 0 }
 
-// PercentUsedBy returns the share of l that size bytes take, rounded down, or 0 if l has no size.
+// PercentUsedBy returns which percentage of the limit a document of the given size in bytes uses,
+// rounded down. It returns 0 if the value of the limit is unknown.
 func (l SizeLimit) PercentUsedBy(size int64) int64 {
 	if !l.HasSize() {
 		return 0
@@ -64,11 +70,14 @@ func (l SizeLimit) PercentUsedBy(size int64) int64 {
 	return size * 100 / l.Bytes
 }
 
-// IsReachedBy reports whether a document of size bytes has no room to grow.
+// IsReachedBy reports whether a document of the given size in bytes has no room to grow, because it
+// uses at least 95% of the limit.
 func (l SizeLimit) IsReachedBy(size int64) bool { return l.PercentUsedBy(size) >= fullPercent }
 
-// MessageSizeLimit returns the smallest message size limit of any node. It prefers the values that
-// running nodes report to those in configuration files.
+// MessageSizeLimit returns the smallest message size limit of any node. It uses the values that
+// running nodes report or, if there are none, those in the captured configuration files. Without
+// either, it returns the default and sets IsAssumed. Releases before Restate 1.6 have a fixed
+// limit.
 func MessageSizeLimit(capture *evidence.Capture) SizeLimit {
 	if release := capture.Release(); capture.Nodes != nil && !release.Has(cluster.RecordsRelease) {
 		return SizeLimit{Bytes: legacyMessageLimit, IsAssumed: release.MayHave(cluster.RecordsRelease)}
@@ -96,12 +105,13 @@ func MessageSizeLimit(capture *evidence.Capture) SizeLimit {
 	return SizeLimit{Bytes: defaultMessageLimit, Setting: networkLimitSetting, IsAssumed: true}
 }
 
-// nodeSizeLimits returns the limits in one node's values of networkLimitSetting and clientLimitSetting.
-// A value that is empty or invalid yields none.
+// nodeSizeLimits parses one node's values of networkLimitSetting and clientLimitSetting, and
+// returns a limit for each. It skips a value that is empty or invalid.
 //
-// The client's limit defaults to the network's, and Restate clamps it to that, so raising it helps
-// only if it is the lower one. Nodes report the client's limit even if it is not set, but omit the
-// network's while that has its default (Restate 1.7.12 and 1.8.1).
+// The client limit defaults to the network limit, and Restate never lets it exceed the network
+// limit. Raising the client limit therefore helps only if it is the lower of the two. Nodes report
+// the client limit even if it is not set, but omit the network limit while that has its default
+// (Restate 1.7.12 and 1.8.1).
 func nodeSizeLimits(network, client string) (limits []SizeLimit) {
 	networkBytes := int64(defaultMessageLimit)
 	if size, ok := serverconfig.ParseSize(network); ok && int64(size) > 0 {
@@ -119,7 +129,9 @@ func nodeSizeLimits(network, client string) (limits []SizeLimit) {
 }
 
 // findFullLogMetadata returns the defect StoreRejectsWrite if the log metadata has reached a known
-// limit, or a server log shows that a write of it was too large.
+// size limit, or if a server log shows that a write of it was rejected as too large. It ignores a
+// rejection for the message size limit from before the capture, if the capture shows that there is
+// room again.
 func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found bool) {
 	defect = StoreDefect{
 		Kind: StoreRejectsWrite, Document: documents.BifrostConfig, Key: string(documents.BifrostConfig),
@@ -133,7 +145,7 @@ func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found b
 		size, _ := capture.StoredSize(document, limit.Bytes/2)
 		return limit.IsReachedBy(size)
 	}
-	limits := append(FixedStoreLimits(capture), messageLimit) // a higher setting cannot lift a fixed limit
+	limits := append(FixedStoreLimits(capture), messageLimit) // fixed limits first: no setting can lift them
 	reached := slices.IndexFunc(limits, isReached)
 	rejected := capture.RejectedWrite()
 	switch {
@@ -158,7 +170,8 @@ func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found b
 	return defect, true
 }
 
-// FixedStoreLimits returns the limits of the metadata store that no setting changes.
+// FixedStoreLimits returns the size limits of the captured metadata store that no setting can
+// raise. It returns nil unless the store is etcd or DynamoDB.
 func FixedStoreLimits(capture *evidence.Capture) []SizeLimit {
 	switch capture.MetadataStore.Type {
 	case evidence.Etcd:

@@ -41,8 +41,9 @@ const (
 	// StoreFull means that etcd has raised the alarm NOSPACE and rejects writes. The defect's
 	// document is the nodes configuration, which every node writes when it starts.
 	StoreFull StoreDefectKind = "full"
-	// StoreRejectsWrite means that the log metadata has no room to grow, as its size or a server log
-	// shows. A partition gets no new leader without a write of that document.
+	// StoreRejectsWrite means that the log metadata has reached a size limit, according to its size or
+	// to a server log. Partitions then get no new leaders, because that takes a write of this
+	// document.
 	StoreRejectsWrite StoreDefectKind = "rejects-write"
 	// StoreLostEncoding means that a document's object in a bucket has lost its Content-Encoding
 	// header, without which Restate decodes it in the wrong format.
@@ -65,7 +66,7 @@ type StoreDefect struct {
 	Used   uint64 `json:"used_version,omitempty"`
 	// Key is the metadata key, which differs from Document for epoch metadata.
 	Key string `json:"-"`
-	// Limit is the limit that binds. It is set for StoreRejectsWrite only.
+	// Limit is the size limit that the document has reached. It is set for StoreRejectsWrite only.
 	Limit SizeLimit `json:"-"`
 	// Pos is the position of the stored document or, if it was not captured, of the best evidence.
 	// UsedPos is the row in which a node contradicts the store, or zero.
