@@ -16,23 +16,27 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// ForeignData says which nodes have the data of another cluster, or of another history of this one,
-// according to their log stores, their cluster markers and their metadata servers. Restate 1.7.12
-// and 1.8.1 accept such a data directory if the cluster name is the same, and serve its records.
+// ForeignData lists the nodes whose data directories come from another cluster, or from a diverged
+// history of this cluster. The evidence is in their log stores, their cluster markers and their
+// metadata servers. Restate 1.7.12 and 1.8.1 accept such a data directory if the cluster name is
+// the same, and serve its records.
 type ForeignData struct {
-	// Nodes are known to have such data.
+	// Nodes maps each node that is known to have foreign data to the evidence.
 	Nodes map[cluster.NodeID]*ForeignProof
 	// IsUnattributed is true if the capture has data of two clusters, and does not show which node
 	// uses the foreign part, or which part is foreign.
 	IsUnattributed bool
-	// Suspects are the registered nodes that may then have foreign data, in ascending order.
+	// Suspects are the registered nodes that may have foreign data if IsUnattributed is true, in
+	// ascending order.
 	Suspects []cluster.NodeID
 }
 
-// A ForeignProof shows that a node has foreign data.
+// A ForeignProof is the evidence that a node has foreign data.
 type ForeignProof struct {
-	// Row names another sequencer than the log metadata. If it is nil, the cluster marker or the
-	// metadata server in Directory, a path in the capture, names another cluster.
+	// Row, if not nil, is the row in which the node's log server reports another sequencer for a
+	// segment than the log metadata does. If Row is nil, the evidence is a cluster marker or a
+	// metadata server that belongs to another cluster, and Directory is the path of its data directory
+	// in the capture.
 	Row       *evidence.LogletWorker
 	Directory text.Untrusted
 	Pos       text.Position
@@ -47,27 +51,31 @@ type ClusterIdentity struct {
 	Fingerprint cluster.Fingerprint
 }
 
-// IdentityOf returns the cluster that marker names.
+// IdentityOf returns the identity of the cluster that is recorded in marker.
 func IdentityOf(marker *disks.Marker) ClusterIdentity {
 	return ClusterIdentity{marker.ClusterName, marker.Fingerprint}
 }
 
-// Mismatch reports whether the names, and whether the fingerprints, are known to differ.
+// Mismatch compares two identities. name is true if both names are known and differ, and
+// fingerprint is true if both fingerprints are known and differ.
 func (c ClusterIdentity) Mismatch(other ClusterIdentity) (name, fingerprint bool) {
 	return c.Name != "" && other.Name != "" && c.Name != other.Name,
 		c.Fingerprint != 0 && other.Fingerprint != 0 && c.Fingerprint != other.Fingerprint
 }
 
-// A dataDirectory is what the cluster marker and the metadata server show of one node's directory.
+// A dataDirectory describes to which cluster one captured data directory belongs, according to its
+// cluster marker and the database of its metadata server.
 type dataDirectory struct {
 	path string
-	// nodeName is the name that the metadata server has stored, or "".
+	// nodeName is the node name that the directory's metadata server has stored, or "".
 	nodeName string
-	// isOwn is true if a file has the fingerprint of the cluster, or its name if it has none.
+	// isOwn is true if a file in the directory records the same name and fingerprint as this cluster
+	// has. If the cluster's fingerprint is unknown, the file must have none either.
 	isOwn bool
-	// foreign is nil unless a file names another cluster.
+	// foreign is the evidence that a file in the directory belongs to another cluster, or nil.
 	foreign *ForeignProof
-	// hasOtherName is true if no server of this cluster can run on the directory.
+	// hasOtherName is true if that file records another cluster name, so that no server of this
+	// cluster can run on the directory.
 	hasOtherName bool
 }
 
@@ -100,8 +108,9 @@ func findForeignDirectories(capture *evidence.Capture) ForeignData {
 			data.Nodes[owners[0]] = directory.foreign
 		}
 	}
-	// The nodes configuration may be the foreign part itself, unless a majority supports it. Between
-	// the metadata servers of two clusters, the reader has only guessed.
+	// The nodes configuration may itself come from the foreign cluster, so blame single nodes only if
+	// a majority of the directories supports it. If the capture contains the metadata servers of two
+	// clusters, the loader has only guessed which of them to read.
 	isGuessed := hasRaftConflict(capture, func(c stores.Conflict) bool { return c.OtherCluster })
 	isOutvoted := len(foreign) >= len(own) && (len(foreign) > 1 || isGuessed)
 	isSideUnknown := hasTwoHistories || isOutvoted || 2*len(data.Nodes) >= len(all)
@@ -119,8 +128,9 @@ func hasRaftConflict(capture *evidence.Capture, match func(stores.Conflict) bool
 	})
 }
 
-// readDataDirectories compares the captured directories with the nodes configuration or, if that
-// is missing, with each other. The result is sorted by path.
+// readDataDirectories returns the captured data directories, sorted by path, and determines which
+// of them belong to this cluster. It takes the cluster's identity from the nodes configuration or,
+// if that is missing, from the first files that record one.
 func readDataDirectories(capture *evidence.Capture) []*dataDirectory {
 	var own ClusterIdentity
 	if nodes := capture.Nodes; nodes != nil {
@@ -158,9 +168,11 @@ func readDataDirectories(capture *evidence.Capture) []*dataDirectory {
 	return slices.SortedFunc(maps.Values(byPath), func(a, b *dataDirectory) int { return cmp.Compare(a.path, b.path) })
 }
 
-// possibleOwners returns those of nodes after which the directory is named. A server uses
+// possibleOwners returns those of the given nodes that may use the directory, because their name is
+// that of the directory, or the one that its metadata server has stored. A server uses
 // BASE-DIR/NODE-NAME, and the capture script replaces the slashes of that path by underscores. The
-// node id in a foreign directory means nothing here.
+// node id in the directory is ignored, because an id from another cluster means nothing in this
+// one.
 func (d *dataDirectory) possibleOwners(nodes []*snapshots.Node) []cluster.NodeID {
 	folder := "_" + path.Base(d.path)
 	return snapshots.NodeIDs(lists.Filter(nodes, func(node *snapshots.Node) bool {

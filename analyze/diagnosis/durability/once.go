@@ -7,13 +7,15 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file has two caches for loops over all replicated segments. The functions that it returns
-// are not safe for concurrent use. They remember nothing if a log server is known to lack records,
-// because the Members of a segment then depend on its loglet.
+// This file provides two caches for loops over all replicated segments. The functions that they
+// return are not safe for concurrent use. Nothing is cached if a log server is known to lack
+// records, because the Members of a segment then depend on its loglet, and not only on its
+// placement.
 
-// OncePerPlacement returns a function that has the results of compute, but reuses them for segments
-// that share a placement. compute may depend only on the placement and the Members of a segment. A
-// side effect is allowed if repeating it changes nothing.
+// OncePerPlacement returns a memoized version of compute, which reuses the result for segments that
+// share a placement. The result of compute must depend only on the placement and the Members of a
+// segment. compute may still be called repeatedly for one placement, so a side effect is allowed
+// only if repeating it changes nothing.
 func OncePerPlacement[V any](m *Model, compute func(*snapshots.Segment) V) func(*snapshots.Segment) V {
 	if !m.LogStores.isEmpty() {
 		return compute
@@ -25,13 +27,15 @@ func OncePerPlacement[V any](m *Model, compute func(*snapshots.Segment) V) func(
 // A composition is a placement without the ids and the order of its members.
 type composition struct {
 	replication cluster.Replication
-	// counts has the number of members of each kind. Members of one kind differ only in their ids.
-	// The size is enough for a few zones with a few storage states each, and is cheap to hash.
+	// counts[k] is the number of members of kind k. Members are of the same kind if they differ only
+	// in their ids. The array is large enough for a few zones with a few storage states each, and is
+	// cheap to hash.
 	counts [24]uint8
 }
 
-// OncePerComposition is like OncePerPlacement, but also reuses a result for other nodesets whose
-// Members differ only in their ids and their order. compute must depend on neither.
+// OncePerComposition returns a memoized version of compute, as OncePerPlacement does. It also
+// reuses a result for other nodesets with the same replication whose Members differ only in their
+// ids and their order. The result of compute must not depend on those ids or that order.
 func OncePerComposition[V any](m *Model, compute func(*snapshots.Segment) V) func(*snapshots.Segment) V {
 	if !m.LogStores.isEmpty() {
 		return compute

@@ -10,8 +10,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// Sources has what a capture shows of the places from which the records of one partition can be
-// read: its log, its replicas and its newest snapshot.
+// Sources describes the places from which the records of one partition can be read, as far as the
+// capture shows them: its log, its replicas and its newest snapshot.
 type Sources struct {
 	ID cluster.PartitionID
 	// Log is the partition's log, or nil if it was not captured.
@@ -30,9 +30,9 @@ type Sources struct {
 
 	model      *Model
 	processors []evidence.ProcessorStatus
-	// opening marks the nodes whose replicas are starting, and cannot be expected to show their
-	// stores yet. awaitsSeal is true if the log is the reason for one of them, and not a lack of
-	// time.
+	// opening marks the nodes whose replicas are still starting for a legitimate reason, and so cannot
+	// be expected to report the contents of their stores yet. Either they have had too little time, or
+	// they wait for a seal of the log. awaitsSeal is true if one of them may be waiting for a seal.
 	opening    map[cluster.NodeID]bool
 	awaitsSeal bool
 }
@@ -110,7 +110,7 @@ func (m *Model) newPartition(
 // readReplicas sets processors, opening, awaitsSeal and AheadOfLog. See New for mayStillStart.
 func (s *Sources) readReplicas(mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) {
 	s.processors = s.model.capture.Live.ProcessorsOf(s.ID)
-	if foreign := s.model.Foreign.Nodes; len(foreign) > 0 { // the partition stores on such a disk are foreign too
+	if foreign := s.model.Foreign.Nodes; len(foreign) > 0 { // the partition stores of these nodes are foreign too
 		s.processors = lists.Filter(s.processors, func(processor evidence.ProcessorStatus) bool {
 			return foreign[processor.Node.ID] == nil
 		})

@@ -12,9 +12,10 @@ import (
 // together.
 const maxStartSpread = 5 * time.Second
 
-// ShowsRepositoryInUse reports whether snapshots or trims show that the workers use their snapshot
-// destination. The setting alone does not. Measured with Restate 1.7.12 and 1.8.1: the table config
-// shows an edited file within seconds, but a server opens its repository only when it starts.
+// ShowsRepositoryInUse reports whether existing snapshots or trims prove that the workers really
+// use the snapshot destination in their settings. The setting alone is no proof. Measured with
+// Restate 1.7.12 and 1.8.1: the SQL table "config" shows an edited file within seconds, but a
+// server opens its repository only when it starts.
 func (m *Model) ShowsRepositoryInUse() bool {
 	partitions := m.Partitions()
 	wasTrimmedToSnapshot := func(p *Partition) bool { return p.Trimmed != nil && m.Mode != ReplicaSetOnly }
@@ -28,8 +29,9 @@ func (m *Model) ShowsRepositoryInUse() bool {
 	if len(unproven) == 0 || lists.All(partitions, wasTrimmedToSnapshot) {
 		return true
 	}
-	// Only leaders report snapshots. A worker that leads nothing may still await its restart if it
-	// has been running for longer than all those that do.
+	// Only leaders report snapshots, so a worker that leads nothing cannot prove that it uses the
+	// repository. It may still need its restart if it has been running for longer than all workers
+	// that report a snapshot.
 	var longestUse time.Duration
 	for id := range isUser {
 		longestUse = max(longestUse, m.capture.Observations.Uptime(id))
@@ -41,7 +43,8 @@ func (m *Model) ShowsRepositoryInUse() bool {
 	return lists.All(partitions, hasSnapshot) && !slices.ContainsFunc(unproven, mayHaveStartedEarlier)
 }
 
-// repositoryUsers returns the set of nodes that have a replica with an archived LSN.
+// repositoryUsers returns the set of nodes that are known to use the snapshot repository, because
+// one of their replicas reports an archived LSN.
 func (m *Model) repositoryUsers() map[cluster.NodeID]bool {
 	users := make(map[cluster.NodeID]bool)
 	for _, partition := range m.Partitions() {
@@ -54,9 +57,11 @@ func (m *Model) repositoryUsers() map[cluster.NodeID]bool {
 	return users
 }
 
-// HasUnlistedSnapshot reports whether a replica knows of a newer snapshot than the captured
-// repository has. The capture script lists the repository last, so either it has listed another
-// location, or the snapshot is not at the destination that the workers report.
+// HasUnlistedSnapshot reports whether a replica reports a snapshot that the captured listing of the
+// repository lacks, because the listing has only an older snapshot of the partition, or none. The
+// capture script lists the repository last, so the snapshot cannot simply be newer than the
+// listing. Either the script has listed another location, or the snapshot is not at the destination
+// that the workers report.
 func (p *Partition) HasUnlistedSnapshot() bool {
 	archived := p.model.capture.Live.LatestArchived(p.ID)
 	if latest := p.model.capture.Repository.Get(p.ID); latest != nil {
@@ -66,7 +71,8 @@ func (p *Partition) HasUnlistedSnapshot() bool {
 }
 
 // MayHaveLostSnapshot reports whether the newest snapshot of the partition is defective, or its log
-// was trimmed although no usable snapshot is known to cover the trimmed records.
+// was trimmed although no usable snapshot is known to cover the trimmed records. A trim that needs
+// no snapshot does not count (see TrimmedByDesign).
 func (p *Partition) MayHaveLostSnapshot() bool {
 	isUncovered := p.Trimmed != nil && p.Trimmed.Covered != Yes && !p.TrimmedByDesign
 	return isUncovered || p.hasDefectiveSnapshot()

@@ -84,15 +84,15 @@ func (w workerSettings) retainOneSnapshot() bool {
 		lists.All(retained, func(s *evidence.Setting) bool { return s.Value == "1" })
 }
 
-// repositories says where the workers keep their snapshots.
+// repositories records where the workers keep their snapshots.
 type repositories struct {
 	destinationOf   map[cluster.NodeID]string // by worker; may be unsetDestination
 	active          map[string]bool           // the destinations of the workers that can get new replicas
 	endpointsDiffer bool                      // see haveDifferentEndpoints
 }
 
-// findRepositories returns the snapshot destinations of the workers, and their summary. draining
-// marks the workers that get no new replicas.
+// findRepositories returns the snapshot destination of each worker that reported one, and the value
+// for Model.Destinations. draining marks the workers that get no new replicas.
 func (w workerSettings) findRepositories(draining map[cluster.NodeID]bool) (repositories, Destinations) {
 	found := repositories{destinationOf: make(map[cluster.NodeID]string), active: make(map[string]bool)}
 	distinct := make(map[string]bool)
@@ -121,8 +121,9 @@ func (w workerSettings) findRepositories(draining map[cluster.NodeID]bool) (repo
 }
 
 // WorkersLackingDestination returns, in ascending order, the workers that are not known to have the
-// most common snapshot destination. It returns nil if no destination is to be preferred: no worker
-// has one, two are equally common, or the workers differ in its endpoint.
+// snapshot destination that is most common among the workers. It returns nil if there is no clear
+// choice: no worker has a destination, the two most common ones are tied, or the workers use
+// different S3 endpoints.
 func (m *Model) WorkersLackingDestination() []cluster.NodeID {
 	groups := m.workersByDestination()
 	isTie := len(groups) > 1 && len(groups[0]) == len(groups[1])
@@ -133,7 +134,8 @@ func (m *Model) WorkersLackingDestination() []cluster.NodeID {
 	return lists.Filter(m.Workers, func(id cluster.NodeID) bool { return m.repositories.destinationOf[id] != common })
 }
 
-// HasSeveralRepositories reports whether two workers have a snapshot destination, and not the same.
+// HasSeveralRepositories reports whether at least two different snapshot destinations are set on
+// the workers. Workers without a destination do not count.
 func (m *Model) HasSeveralRepositories() bool { return len(m.workersByDestination()) > 1 }
 
 // ShowsOneDestination reports whether every worker has reported the same snapshot destination.
@@ -169,9 +171,10 @@ func (w workerSettings) haveDifferentEndpoints(destinationOf map[cluster.NodeID]
 	return len(distinct) > 1
 }
 
-// valuesOf returns the values of a setting on the workers, or on all nodes if the capture
-// does not show which nodes are workers. It omits nodes with an edited cluster name, because an emptied
-// file also resets the settings that such a node reports.
+// valuesOf returns the values that the workers report for the setting with the given key. If the
+// capture does not show which nodes are workers, it returns those of all nodes. It omits the nodes
+// that report a wrong cluster name: their configuration file may have been emptied, which resets
+// all settings that they report.
 func (w workerSettings) valuesOf(key string) []*evidence.Setting {
 	edited := lists.Map(integrity.EditedClusterNames(w.capture), func(s *evidence.Setting) cluster.NodeID {
 		return s.Node

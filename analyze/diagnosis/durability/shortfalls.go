@@ -16,8 +16,9 @@ import (
 type shortfall struct {
 	loglet cluster.LogletID
 	short  []cluster.NodeID // the members whose tails are below the end of the segment
-	// hasEnoughNodes is true if the other members are enough, but are in too few zones or regions.
-	// The record may then have been written while a member had another location.
+	// hasEnoughNodes is true if the members that have the last record are enough in number, but are in
+	// too few zones or regions. The record may then have been written while a member had another
+	// location.
 	hasEnoughNodes bool
 }
 
@@ -73,8 +74,10 @@ func shortMembers(
 	return short
 }
 
-// addShortfalls attributes each shortfall to those of its short members that are damaged or may
-// have been emptied. If there are none, it lists all short members in stores.Short.
+// addShortfalls attributes each shortfall to the members that probably lost its last record, and
+// adds the loglet to their entries in stores.Damaged. These are the short members that are already
+// known to be damaged or, failing that, the only short member that may have been emptied. In any
+// other case, it lists all short members in stores.Short.
 func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[cluster.NodeID]*storeHistory) {
 	emptied := make(map[cluster.NodeID][]cluster.LogletID)
 	for _, segment := range shortfalls {
@@ -110,8 +113,9 @@ func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[clu
 	}
 }
 
-// LocationMayExplain reports whether the server id is in Short only for records that enough nodes
-// have, but in too few locations. A changed location looks the same as lost copies.
+// LocationMayExplain reports whether the server id is listed in Short, but only for segments whose
+// last record is on enough nodes, in too few zones or regions. No copy need be lost then, because a
+// change of a member's location has the same effect.
 func (stores *LogStores) LocationMayExplain(id cluster.NodeID) bool {
 	isOnTooFewNodes := func(loglet cluster.LogletID) bool { return lists.HasSorted(stores.onTooFewNodes, loglet) }
 	return stores.Short[id] != nil && !slices.ContainsFunc(stores.Short[id], isOnTooFewNodes)

@@ -42,8 +42,10 @@ const (
 	minIdleTime      = 10 * time.Second
 )
 
-// isArchivedBeyond reports whether a replica knows of a snapshot beyond tail that cannot simply
-// be newer than the statuses from which tail comes.
+// isArchivedBeyond reports whether a replica reports a snapshot that is really beyond the given
+// tail of its log. The tail comes from statuses that can be seconds old, so a recent snapshot of a
+// growing log does not count. The snapshot counts if it was reported before those statuses were
+// produced, if the log is idle, or if it is further ahead than the log can have grown.
 func isArchivedBeyond(replica *evidence.ProcessorStatus, tail cluster.LSN) bool {
 	if replica.ArchivedLSN <= tail {
 		return false
