@@ -37,9 +37,12 @@ type Ingress struct {
 
 func (i Ingress) hasTimeout() bool { return len(i.TimedOut) > 0 }
 
-// HangingIngresses returns the nodes through which a read timed out although the partition
-// responded through another node or applied records, in ascending order. It omits those whose
-// timeouts a start explains.
+// HangingIngresses returns, in ascending order, the nodes whose ingress let a test read time out,
+// although the partition responded through another node or applied records.
+//
+// It omits a node if a start explains the timeouts: either the node itself is starting or has just
+// restarted, or some node is, and every partition that timed out is still settling (see
+// sim.ClusterEvidence.IsSettling).
 func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 	started := st.NodesWith(NodesStarting, NodesRestarted)
 	for _, ingress := range lists.Filter(st.Ingresses, Ingress.hasTimeout) {
@@ -52,7 +55,9 @@ func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 	return nodes
 }
 
-// A Confirmation has what progress samples and ingress reads show of the decided states.
+// A Confirmation records which states of a Status were confirmed by direct observation. A capture
+// can observe in two ways: progress samples show whether a partition applies records, and ingress
+// reads are test requests through the ingress of each node.
 type Confirmation struct {
 	// Observed separates the observed states from the inferred ones. It is nil if the capture has
 	// neither progress samples nor ingress reads, or if the caller assumed failures.
@@ -64,8 +69,8 @@ type Confirmation struct {
 	IngressReadsFailed bool
 }
 
-// confirmStates compares the decided states with the observations. The result is zero if the caller
-// assumed failures.
+// confirmStates compares the states in a.status with the progress samples and the ingress reads. It
+// returns the zero value if the caller assumed failures.
 func (a *assessor) confirmStates() (c Confirmation) {
 	if a.status.hasAssumedFailures {
 		return c

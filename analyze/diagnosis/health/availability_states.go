@@ -18,13 +18,14 @@ import (
 // that it lost. A predicted outage stands unless it is refuted or unproven, and any other predicted
 // state stands unless it rests on lost evidence.
 
-// PartStates has the availability of the metadata store, and of each log and partition.
+// PartStates holds the availability of the metadata store, and of each log and partition.
 type PartStates struct {
 	Metadata   Metadata
 	Logs       Group[cluster.LogID]
 	Partitions Group[cluster.PartitionID]
-	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions, and DataUnknown
-	// unless it is due to Status.LostEvidence or to snapshots that were not captured.
+	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions. They also explain
+	// why Status.Data is DataUnknown, unless the cause is Status.LostEvidence or that the snapshots
+	// were not captured.
 	UnknownReasons UnknownReasons
 }
 
@@ -38,16 +39,18 @@ func unknownPartStates() PartStates {
 	}
 }
 
-// A stateDecider weighs the predicted states against the observations and the lost evidence.
+// A stateDecider decides the final state of each part. It corrects the predicted states where the
+// observations contradict them, or where they depend on lost evidence.
 type stateDecider struct {
 	*assessor
-	predicted *PartStates    // the states that the scenarios of the model give
+	predicted *PartStates    // the result of predictStates
 	proof     sim.Scenarios  // see outageProof
 	lost      []LostEvidence // see lostAvailabilityEvidence
 }
 
-// decideStates returns the states that reports show, with the reasons for the unknown ones. The
-// parameters are documented with stateDecider.
+// decideStates returns the final state of each part, as reports print it, with the reasons for the
+// unknown states. The parameters are the results of predictStates, outageProof and
+// lostAvailabilityEvidence.
 func (a *assessor) decideStates(predicted *PartStates, proof sim.Scenarios, lost []LostEvidence) PartStates {
 	decider := &stateDecider{a, predicted, proof, lost}
 	decided := unknownPartStates()
@@ -90,9 +93,11 @@ func (a *assessor) findSingleObserver(proof sim.Scenarios) (_ cluster.NodeID, is
 	return up[0], true
 }
 
-// outageProof returns the scenarios in which an outage has to occur too, to count as proven. In
-// them, the disputed and the starting nodes work, as lost evidence might have shown. The result is
-// nil if no such evidence was lost.
+// outageProof returns optimistic scenarios with which to test a predicted outage: the outage counts
+// as proven only if it occurs in these too. They assume that the disputed nodes (see
+// Status.disputedNodes) work, and so do the starting nodes that still consider themselves dead,
+// because lost evidence might have shown that. The result is nil if there are no such nodes, or if
+// no such evidence was lost.
 func (a *assessor) outageProof() sim.Scenarios {
 	status := a.status
 	justStarted := lists.Filter(a.startingNodes(), func(id cluster.NodeID) bool {
@@ -106,8 +111,8 @@ func (a *assessor) outageProof() sim.Scenarios {
 	return status.Scenarios.AfterRepair(&lint.Repair{Nodes: disputed}).Without(status.AssumedDown...)
 }
 
-// decideMetadata returns the predicted state of the metadata store, or an unknown state if the
-// prediction rests on lost evidence.
+// decideMetadata returns the final state of the metadata store. That is the predicted state, or
+// Unknown if lost evidence could have changed the prediction.
 func (d *stateDecider) decideMetadata() Metadata {
 	store := d.predicted.Metadata
 	isOutageUnproven := store.State == Unavailable && d.proof != nil &&
@@ -173,16 +178,21 @@ func (d *stateDecider) decidePartition(partition *snapshots.Partition) (state St
 	return state, reason
 }
 
-// isOutageInDoubt reports whether the predicted outage of partition is unproven or refuted.
+// isOutageInDoubt reports whether there is reason to doubt the prediction that partition is
+// unavailable: either the partition may be available in the scenarios d.proof, or
+// isLeaderLossRefuted is true.
 func (d *stateDecider) isOutageInDoubt(partition *snapshots.Partition) bool {
 	isAvailable := func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(partition.ID) }
 	isUnproven := d.proof != nil && d.proof.Unanimous(isAvailable) != sim.No
 	return isUnproven || d.isLeaderLossRefuted(partition)
 }
 
-// isLeaderLossRefuted reports whether a partition responded to a read and has a writable log, while
-// the statuses of processors are lost, its running leader reported none, or the samples show another
-// leader. The model may then have guessed the wrong leader.
+// isLeaderLossRefuted reports whether a predicted outage of partition may be due only to a wrong
+// guess about its leader. The partition must have responded to an ingress read, its log must not be
+// predicted as unavailable, and the caller must not have assumed failures.
+//
+// The leader counts as a guess if the query for partition status failed, if the leader is up and
+// not in a minority but reported no status, or if the progress samples show another leader.
 func (d *stateDecider) isLeaderLossRefuted(partition *snapshots.Partition) bool {
 	status := d.status
 	facts := d.evidence
@@ -265,11 +275,11 @@ type UnknownReason struct {
 	Data bool `json:"data,omitempty"`
 }
 
-// UnknownReasons has at most one entry for each rule of the model.
+// UnknownReasons lists why states are unknown, with at most one entry for each sim.ModelRule.
 type UnknownReasons []UnknownReason
 
-// entry returns the entry for rule, after adding it if there is none. nodes are those that the
-// rule's sentence names.
+// entry returns a pointer to the entry for rule, which it first appends to the list if there is
+// none. The given nodes fill the placeholders in the sentence of a new entry.
 func (list *UnknownReasons) entry(rule *sim.ModelRule, nodes []cluster.NodeID) *UnknownReason {
 	i := slices.IndexFunc(*list, func(r UnknownReason) bool { return r.Rule == rule.Name })
 	if i < 0 {
@@ -297,7 +307,8 @@ var ruleReleaseTooOld = &sim.ModelRule{
 		"and check that each partition has caught up on another node.",
 }
 
-// explainUnknownPredictions returns the reasons why the model leaves predicted states unknown.
+// explainUnknownPredictions returns the reasons for the Unknown states in predicted, each with the
+// parts that it applies to.
 func (a *assessor) explainUnknownPredictions(predicted *PartStates) (explained UnknownReasons) {
 	scenarios := a.status.Scenarios
 	record := func(reasons []sim.Reason, addPart func(*UnknownReason)) {
@@ -348,8 +359,9 @@ var ruleUnprovenVoter = &sim.ModelRule{
 		"{Its disk|Their disks} may be empty.",
 }
 
-// explainUnknownData returns the reasons why the safety of the data is unknown. corrupt are the
-// nodes that exited because of corrupt files, and voters those that have not shown their disks.
+// explainUnknownData returns the reasons why the safety of the data is unknown. corrupt lists the
+// nodes that exited because of corrupt files. voters lists the metadata servers that may be running
+// on empty disks (see hasMetadataDisk).
 func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) (doubts []sim.Reason) {
 	if len(corrupt) > 0 {
 		doubts = append(doubts, sim.Reason{Rule: ruleCorruptFiles, Nodes: corrupt})
@@ -370,8 +382,8 @@ func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) (doubts 
 	return doubts
 }
 
-// addDataDoubts adds doubts to UnknownReasons as reasons for DataUnknown, apart from those whose
-// rule is listed already.
+// addDataDoubts appends the given doubts to s.UnknownReasons, marked as reasons about the safety of
+// the data. It skips a doubt whose rule is already in the list.
 func (s *PartStates) addDataDoubts(doubts []sim.Reason) {
 	for _, doubt := range doubts {
 		if !slices.ContainsFunc(s.UnknownReasons, func(r UnknownReason) bool { return r.Rule == doubt.Rule.Name }) {

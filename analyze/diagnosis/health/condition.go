@@ -17,7 +17,7 @@ import (
 // Which fields are set depends on Kind, and lists of ids are in ascending order.
 type Condition struct {
 	Kind Kind `json:"kind"`
-	// IsSuspected is the result of Kind.IsSuspected.
+	// IsSuspected is true if ordinary operation could explain the evidence too. See Kind.IsSuspected.
 	IsSuspected bool `json:"suspected,omitempty"`
 	// Cause refines Kind where the capture shows more. It is empty otherwise.
 	Cause      Cause                 `json:"cause,omitempty"`
@@ -29,17 +29,18 @@ type Condition struct {
 	Document documents.Kind   `json:"document,omitempty"`
 	// Name is the zone, release, store, address or rule that the condition is about.
 	Name string `json:"name,omitempty"`
-	// Lag is the largest number of records by which a follower of SparesBehind is behind its
-	// leader. It is 0 if the replicas are not ready for another reason.
+	// Lag is the largest number of records by which a replica of the condition is behind its leader,
+	// as for SparesBehind. It is 0 if the replicas are unready for another reason than lag.
 	Lag cluster.LSN `json:"lag,omitempty"`
 	// Domains is set for a CriticalDomain that is certain.
 	Domains *CriticalDomains `json:"-"`
 	// Text states the condition in one or two sentences. It is nil if the headline omits the
-	// condition in favour of a more urgent one, or because it is suspected and explains nothing.
+	// condition, for example in favour of a more urgent one, or because the condition is only
+	// suspected and explains no other condition.
 	Text message.Message `json:"text,omitempty"`
 
-	// DamagedLogs have an untrimmed segment with a member that is UnderReplicated.
-	// For OpenLogs, the open segment is among these.
+	// DamagedLogs are the logs in which a member of some untrimmed segment lacks its copies (see
+	// UnderReplicated). OpenLogs are the DamagedLogs in which the open segment is affected.
 	DamagedLogs, OpenLogs []cluster.LogID `json:"-"`
 	// Defects are those of StoreDefective or DocumentUndecodable.
 	Defects []integrity.StoreDefect `json:"-"`
@@ -48,7 +49,7 @@ type Condition struct {
 
 	count, total int                // numbers that only the sentence needs
 	members      []serverlog.Member // for MembersWithoutQuorum
-	replicas     []Replica          // for a result of AboutReplicas
+	replicas     []Replica          // set by AboutReplicas
 }
 
 // IsInHeadline reports whether the headline states the condition.
@@ -111,8 +112,11 @@ func (st *Status) conclude() {
 	st.wordConditions()
 }
 
-// wordConditions sets the Text of the conditions that the headline states, to agree with Service.
-// The first main problem in the list supersedes the conditions that appear only as the main one.
+// wordConditions sets the Text of each condition that belongs in the headline. The conditions must
+// be sorted and st.Service must be set, because some sentences depend on it.
+//
+// A main problem is an outage, or a condition with the trait onlyAsMain. After the first main
+// problem, further conditions with that trait get no Text.
 func (st *Status) wordConditions() {
 	hasMainProblem := false
 	for i := range st.Conditions {
@@ -129,7 +133,8 @@ func (st *Status) wordConditions() {
 	}
 }
 
-// hasSentence reports whether the headline may state condition.
+// hasSentence reports whether condition is eligible for the headline: its kind defines a sentence,
+// and isMereSuspicion is false.
 func (st *Status) hasSentence(condition Condition) bool {
 	return condition.Kind.traits().sentence != nil && !st.isMereSuspicion(&condition)
 }
@@ -137,7 +142,8 @@ func (st *Status) hasSentence(condition Condition) bool {
 // Describe returns the sentence for c, even if the headline omits it. Its kind must have one.
 func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }
 
-// Title returns the sentence that stands for c in a list of problems.
+// Title returns the sentence that represents c in a report's list of problems: the title of its
+// kind if one is defined, and otherwise its usual sentence.
 func (st *Status) Title(c Condition) message.Message {
 	switch traits := c.Kind.traits(); {
 	case traits.title != "", traits.sentence == nil:

@@ -55,7 +55,7 @@ const (
 const (
 	// TooFewLogServers means that no new segment can be placed on the log servers that are up.
 	TooFewLogServers Kind = "too-few-log-servers"
-	// ReplicationTooHigh takes its place if logs have stopped, and need more copies than the
+	// ReplicationTooHigh replaces TooFewLogServers if logs have stopped, and need more copies than the
 	// cluster has log servers.
 	ReplicationTooHigh Kind = "replication-too-high"
 	LogsSealed         Kind = "logs-sealed"
@@ -67,27 +67,33 @@ const (
 	DocumentUndecodable Kind = "document-undecodable"
 	// RestartUnsafe accompanies StoreDefective and DocumentUndecodable.
 	RestartUnsafe Kind = "restart-unsafe"
-	// StartUnsafe means that starting or restarting a node can lose acknowledged writes of Logs.
-	// Nodes are the absent, disabled and emptied nodes that their open segments name, or else the
-	// nodes that are below the generation of their sequencers. Plans then only preserve, and no gate
-	// passes.
+	// StartUnsafe means that starting or restarting a node can lose acknowledged writes of Logs. A
+	// plan then contains only steps that preserve data, and no gate passes.
+	//
+	// Nodes depends on the cause. If a seal may miss records, they are the absent, disabled or emptied
+	// nodes that the open segments reference. Otherwise they are the sequencer nodes whose registered
+	// generation is lower than the one that an open segment records.
 	StartUnsafe Kind = "start-unsafe"
-	// SequencerNeeded means that only the sequencers on Nodes are certain to know the tails of Logs.
-	// If a node stops before those logs have new segments, the condition can turn into StartUnsafe.
+	// SequencerNeeded means that only the running sequencers on Nodes are certain to know where Logs
+	// end: a seal without them may miss acknowledged records. If any node stops before these logs have
+	// new segments, the condition can turn into StartUnsafe.
 	SequencerNeeded Kind = "sequencer-needed"
-	// CertificatesExpired means that Nodes present expired TLS certificates. Open connections go on,
-	// but after a restart of either side, peers cannot connect to them (Restate 1.7.12).
+	// CertificatesExpired means that Nodes present expired TLS certificates. Established connections
+	// keep working, but once either end restarts, peers cannot connect to these nodes (Restate
+	// 1.7.12).
 	CertificatesExpired Kind = "certificates-expired"
 	// NodesDown means that nodes are unresponsive which the cluster depends on.
 	NodesDown Kind = "nodes-down"
-	// VoterUnreached means that the metadata store has no quorum, and that Nodes got a vote but never
-	// finished their first start. Each has a condition of its own, with its registered address in Name.
+	// VoterUnreached means that the metadata store has no quorum, and that a node became a voter but
+	// never finished its first start. There is one condition for each such node, with its registered
+	// address in Name.
 	VoterUnreached Kind = "voter-unreached"
-	// CannotReplay means that Partitions serve, but that their replicas have some records only in
-	// memory. The only log servers that store these records are Nodes, which are down or cut off.
+	// CannotReplay means that Partitions serve requests now, but could not start again after a crash.
+	// Their replicas hold some records only in memory, and the only log servers that store these
+	// records are Nodes, which are down or cut off.
 	CannotReplay Kind = "cannot-replay"
 	// CannotSeal means that Logs accept writes, but that a new leader could not seal their open
-	// segments, because the members Nodes are down or cut off.
+	// segments. Nodes are the nodeset members that the seal lacks, which are down or cut off.
 	CannotSeal Kind = "cannot-seal"
 	// NodesLostData means that log servers are down because they lost their data.
 	NodesLostData   Kind = "nodes-lost-data"
@@ -98,8 +104,8 @@ const (
 	// NodesRestarted means that the generations of Nodes rose during the capture, which therefore
 	// does not show their present state.
 	NodesRestarted Kind = "nodes-restarted"
-	// NodesDeadAtEnd means that Nodes responded during the capture, but are dead or shutting down
-	// in its newest view.
+	// NodesDeadAtEnd means that Nodes responded during the capture, but that the table of nodes, which
+	// the capture reads last, lists them as dead or shutting down.
 	NodesDeadAtEnd Kind = "nodes-dead-at-end"
 	// ReplicasCatchingUp means that Partitions have no active spare replica, because their replicas
 	// on Nodes have not started, are starting, or replay the log.
@@ -110,8 +116,8 @@ const (
 	// OtherClusterAnswers means that Nodes are down, and that a server of another cluster responds
 	// at their addresses.
 	OtherClusterAnswers Kind = "other-cluster-answers"
-	// MixedDisks means that the capture has data of two clusters, and that any of Nodes may have the
-	// foreign part. The list is empty if the nodes are not known.
+	// MixedDisks means that the capture contains data of two clusters, and does not show which node
+	// holds the foreign data. Nodes are the candidates, and the list is empty if none is known.
 	MixedDisks Kind = "mixed-disks"
 	// SequencerDisputed means that Nodes agree with each other on the sequencers of segments of
 	// Logs, but not with the log metadata.
@@ -143,16 +149,17 @@ const (
 	CannotRebuild Kind = "cannot-rebuild"
 	// DisksNeeded means that the disks of Nodes may hold the only copy of some data.
 	DisksNeeded Kind = "disks-needed"
-	// PossiblyWiped means that Nodes have no records of some sealed segments, either because they
+	// PossiblyWiped means that Nodes store no records of some sealed segments, either because they
 	// lost their disks or because they were down while the records were written. The copies are
-	// missing in both cases, so the kind is not merely suspected.
+	// missing in both cases, so this is not one of the suspected kinds (see Kind.IsSuspected).
 	PossiblyWiped Kind = "possibly-wiped"
 )
 
 // The kinds of condition about redundancy.
 const (
-	// SparesBehind means that the followers on Nodes do not keep up, although Restate may elect them
-	// to lead Partitions. Only a stop that would need one of these followers has to wait.
+	// SparesBehind means that the follower replicas on Nodes are not ready to lead Partitions, usually
+	// because they lag behind their leaders, although Restate may elect them. A stop has to wait only
+	// if one of these followers would have to take over.
 	SparesBehind Kind = "spares-behind"
 	// SinglePointOfFailure means that the layout of the cluster, and not a fault, makes nodes
 	// critical.
@@ -166,7 +173,8 @@ const (
 	// SoleCopies means that the cluster stays available without any one node, but that records
 	// which a new replica needs are, or may be, on only one node that is up.
 	SoleCopies Kind = "sole-copies"
-	// FaultTolerant means that any one node can be lost. Name is a zone that cannot.
+	// FaultTolerant means that any one node can be lost. Name, if set, is a zone whose loss would
+	// cause an outage.
 	FaultTolerant Kind = "fault-tolerant"
 )
 
@@ -183,11 +191,12 @@ const (
 	// ExternalStoreAssumed is described at evidence.MetadataStore.IsAssumed. No gate passes with
 	// it.
 	ExternalStoreAssumed Kind = "external-store-assumed"
-	// NodesChangePending means that the metadata store has a change of Nodes that the running nodes
-	// have not adopted yet. The status describes the cluster after that change, so no gate passes.
+	// NodesChangePending means that the metadata store contains a change to the entries of Nodes that
+	// the running nodes have not adopted yet. The status describes the cluster after that change, so
+	// no gate passes.
 	NodesChangePending Kind = "nodes-change-pending"
-	// LivenessUnknown means that every registered node is assumed to be up. Among the Causes of a
-	// Decision, its Nodes are Status.AddressSharers.
+	// LivenessUnknown means that the capture does not show which nodes run, so every registered node
+	// is assumed to be up. Nodes is set only in Decision.Causes, to Status.AddressSharers.
 	LivenessUnknown Kind = "liveness-unknown"
 	// AllAvailable means that the cluster was observed, and that no other condition applies.
 	AllAvailable Kind = "all-available"
@@ -204,7 +213,7 @@ const (
 	causeNoWorker         Cause = "no-worker"
 	causeElectionFrozen   Cause = "election-frozen"
 	causeForeignSnapshots Cause = "foreign-snapshots"
-	// LogsNotCreated, with causeNoWorker
+	// LogsNotCreated, which also uses causeNoWorker
 	causeBeingCreated     Cause = "being-created"
 	CauseInMemoryProvider Cause = "in-memory-provider"
 	causeTooFewLogServers Cause = "too-few-log-servers"
@@ -260,9 +269,10 @@ type kindTraits struct {
 	// isFault is true if the condition is a defect in its own right, and not the consequence of
 	// another. Some rule then has to report it.
 	isFault bool
-	// suspicion is nil if the capture shows the condition. See suspectedKind.
+	// suspicion is set only for a suspected kind. See suspectedKind.
 	suspicion *suspicion
-	// isTransient is true if the condition may end unaided, and no node should stop until then.
+	// isTransient is true if the condition may end without an operator's help. No node should be
+	// stopped until it has ended.
 	isTransient bool
 	// onlyAsMain is true if the headline omits the condition once it has stated a main
 	// problem: an outage, or another condition with this trait.
@@ -448,22 +458,27 @@ func (k Kind) Degrades() bool { return k.traits().service == Degraded }
 // to report. The other kinds are consequences, advice, or limits of the capture.
 func (k Kind) IsFault() bool { return k.traits().isFault }
 
-// IsConsequence reports whether conditions of this kind follow from a fault of the cluster.
+// IsConsequence reports whether conditions of this kind describe harm that results from some other
+// fault, as UnderReplicated results from the removal of a node. It is false for the faults
+// themselves, for transient conditions, for conditions about redundancy, and for limits of the
+// capture.
 func (k Kind) IsConsequence() bool {
 	traits := k.traits()
 	isHarm := traits.topic <= lint.TopicData && traits.topic != lint.TopicUnknown
 	return isHarm && !traits.isFault && !traits.isTransient && k != OnlyDataDirs
 }
 
-// The suspected kinds. Ordinary operation, such as a restart or a replacement, leaves the same
-// evidence as these faults. Every other kind is shown: the capture has the fact itself, or the fact
-// follows from observed liveness by quorum arithmetic.
+// The suspected kinds. A kind is suspected if ordinary operation, such as a restart or a
+// replacement, leaves the same evidence as the fault. Every other kind is called shown: the capture
+// contains the fact itself, or the fact follows from the observed liveness and the quorum rules.
 //
-// A suspected condition counts no node as down or impaired, and leaves Status.Service as it is. Its
-// finding is a note. The verdict and the plan have it only beside a shown fault that it may explain.
+// A suspected condition does not make any node count as down or impaired, and does not change
+// Status.Service. Its finding has the severity note. The verdict and the plan mention it only
+// together with a shown fault that it may explain.
 const (
-	// SelfProvisioned means that the only node has auto-provision on, and is configured with the
-	// addresses of other metadata servers. Name is one of these.
+	// SelfProvisioned means that the cluster's only node has auto-provision on, although it is
+	// configured with the addresses of other metadata servers. It may have created a cluster of its
+	// own by accident. Name is one of those addresses.
 	SelfProvisioned Kind = "self-provisioned"
 	// CrashLoop means that Nodes have restarted often: see sim.Node.RestartsOften.
 	CrashLoop Kind = "crash-loop"
@@ -472,13 +487,15 @@ const (
 	SequencersIsolated Kind = "sequencers-isolated"
 )
 
-// A suspicion defines a suspected kind. Its templates are clauses about the nodes of a condition.
+// A suspicion holds the wording of a suspected kind, and the faults that it may explain. The
+// templates are clauses, which suspectedKind joins to "EVIDENCE: either FAULT, or ORDINARY."
 type suspicion struct {
 	// evidence is what the capture shows.
 	evidence message.Template
-	// fault and ordinary are the two readings of the evidence.
+	// fault is the harmful explanation of the evidence, and ordinary is the harmless one.
 	fault, ordinary message.Template
-	// effects are the shown kinds that the fault would explain. NodesDown counts only for its nodes.
+	// effects are the kinds of condition that the suspected fault would cause. NodesDown counts as an
+	// effect only if it shares a node with the suspected condition.
 	effects []Kind
 }
 
@@ -503,7 +520,8 @@ var (
 	})
 )
 
-// suspectedKind completes the row of kindTable for a suspected kind.
+// suspectedKind returns the row of kindTable for a suspected kind. It adds to traits the topic, the
+// given suspicion, and a sentence that offers both explanations.
 func suspectedKind(traits kindTraits, guess suspicion) kindTraits {
 	traits.topic = lint.TopicFault
 	traits.suspicion = &guess
@@ -511,11 +529,12 @@ func suspectedKind(traits kindTraits, guess suspicion) kindTraits {
 	return traits
 }
 
-// IsSuspected reports whether ordinary operation leaves the same evidence as a fault of this kind.
-// Otherwise the kind is shown.
+// IsSuspected reports whether a fault of this kind can only be suspected, because ordinary
+// operation, such as a planned restart, leaves the same evidence.
 func (k Kind) IsSuspected() bool { return k.traits().suspicion != nil }
 
-// isMereSuspicion reports whether condition is suspected, and explains no condition that is shown.
+// isMereSuspicion reports whether condition is of a suspected kind, and the status contains none of
+// the effects that the suspected fault would have. The headline omits such a condition.
 func (st *Status) isMereSuspicion(condition *Condition) bool {
 	guess := condition.Kind.traits().suspicion
 	if guess == nil {

@@ -49,7 +49,8 @@ func (st *Status) format(template message.Template, condition *Condition, value 
 	}.Expand(template)
 }
 
-// outageSentences has the reasons why a capture got no metadata that imply an outage.
+// outageSentences maps each reason why a capture got no metadata to its sentence, for the reasons
+// that indicate an outage of the cluster.
 var outageSentences = map[evidence.FailureReason]message.Template{
 	evidence.NoControlPlane:    "Neither the metadata store nor any node with the admin role responds.",
 	evidence.ConnectionRefused: "No server responds at {}.",
@@ -65,7 +66,8 @@ var outageSentences = map[evidence.FailureReason]message.Template{
 	evidence.Joined:   "The server at {} has joined its cluster, but is not ready.",
 }
 
-// captureFaultSentences has the reasons that say nothing about the cluster.
+// captureFaultSentences maps the other reasons why a capture got no metadata to their sentences.
+// These reasons, such as a wrong port, allow no conclusion about the cluster.
 var captureFaultSentences = map[evidence.FailureReason]message.Template{
 	evidence.TLSRejected:    "Nothing was captured: restatectl got no TLS connection to {}.",
 	evidence.TLSUnexplained: "Nothing was captured: restatectl got no TLS connection to {}.",
@@ -90,7 +92,8 @@ func sayCaptureFailure(status *Status, condition *Condition) message.Message {
 	return status.format(template, condition, condition.Name)
 }
 
-// DescribeSeveralClusters says at which addresses the clusters of record.Clusters answered.
+// DescribeSeveralClusters returns the message for a capture that failed because its addresses led
+// to more than one cluster. The message lists the addresses of each cluster.
 func DescribeSeveralClusters(record *evidence.CaptureRecord) message.Message {
 	places := lists.Map(record.Clusters, func(addresses []text.Untrusted) string {
 		return "one at " + wording.JoinAnd(addresses)
@@ -284,7 +287,8 @@ var sayStartUnsafe = sayByCause(map[Cause]message.Template{
 		"because {nodes} could repeat an earlier generation and overwrite records of {log names}.",
 })
 
-// saySequencerNeeded returns nil while a start is unsafe, because no log may get a new segment then.
+// saySequencerNeeded returns the sentence for SequencerNeeded, which asks for new segments. It
+// returns nil if the status also contains StartUnsafe, because no log may get a new segment then.
 func saySequencerNeeded(status *Status, condition *Condition) message.Message {
 	if status.Has(StartUnsafe) {
 		return nil
@@ -292,8 +296,8 @@ func saySequencerNeeded(status *Status, condition *Condition) message.Message {
 	return status.WarnOfSequencers(condition.Logs)
 }
 
-// WarnOfSequencers returns the sentence that forbids every stop until logs, which must be some of
-// CoveredLogs, have new segments.
+// WarnOfSequencers returns the warning not to stop or restart any node until the given logs have
+// new segments. The logs must be a subset of CoveredLogs.
 func (st *Status) WarnOfSequencers(logs []cluster.LogID) message.Message {
 	needed := st.dependenceOnSequencers(logs)
 	return st.format("Do not stop or restart any node before there is a new segment in {log names}: "+
@@ -316,7 +320,8 @@ func sayOnlyDataDirs(status *Status, _ *Condition) message.Message {
 }
 
 func sayStoreDefect(status *Status, condition *Condition) message.Message {
-	if len(condition.Defects) > 0 && condition.Defects[0].Limit.HasSize() { // no write may have failed yet
+	// The defect is a size limit, which is known even if no write has failed yet.
+	if len(condition.Defects) > 0 && condition.Defects[0].Limit.HasSize() {
 		return message.New("The log metadata has no room for new segments.")
 	}
 	return sayKindOfDefect(status, condition)

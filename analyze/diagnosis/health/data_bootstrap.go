@@ -120,7 +120,8 @@ func sourceWithoutHoles(facts *sim.ClusterEvidence, partition *snapshots.Partiti
 	return FromLog, nil
 }
 
-// whyNotRebuildable explains why no correct replica of a partition can be built.
+// whyNotRebuildable returns the reason, as a clause for the operator, why a new replica of the
+// partition could not reach a correct state. It is for a partition whose CanRebuild is No.
 func whyNotRebuildable(facts *sim.ClusterEvidence, partition *durability.Partition) message.Message {
 	switch destinations := facts.Durability.Destinations; {
 	case partition.SnapshotAheadOfLog:

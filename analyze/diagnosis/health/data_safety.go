@@ -13,7 +13,8 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A DataSafety says whether the records of all partitions exist often enough.
+// A DataSafety is the part of a Status that describes whether records are lost or have too few
+// copies, and whether each partition could be rebuilt on a new node.
 type DataSafety struct {
 	Data Data
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
@@ -28,7 +29,8 @@ type DataSafety struct {
 	dataEvidence dataEvidence
 }
 
-// assessData returns the safety of the data and, if that is unknown, the reasons.
+// assessData returns the safety of the cluster's data. If safety.Data is DataUnknown, doubts lists
+// the reasons that explainUnknownData finds.
 func (a *assessor) assessData() (safety DataSafety, doubts []sim.Reason) {
 	status := a.status
 	copies := a.copies
@@ -54,7 +56,8 @@ func (a *assessor) assessData() (safety DataSafety, doubts []sim.Reason) {
 	return safety, doubts
 }
 
-// findSegmentsWithoutWriteQuorum returns the result of Status.SegmentsWithoutWriteQuorum.
+// findSegmentsWithoutWriteQuorum returns the placements whose working members cannot form a write
+// quorum. Status.SegmentsWithoutWriteQuorum calls it once, on first use.
 func (a *assessor) findSegmentsWithoutWriteQuorum() []LogPlacement {
 	allUp := len(a.status.Unresponsive)+len(a.status.Impaired) == 0
 	return a.copies.withoutWriteQuorum(a.status.Scenarios, allUp)
@@ -64,11 +67,11 @@ func (a *assessor) findSegmentsWithoutWriteQuorum() []LogPlacement {
 // of unresponsive nodes are assumed to be intact, and so are those about which nothing was asked.
 type dataEvidence struct {
 	allSegmentsRead   bool // the nodes and the nodesets of all segments are known
-	allValuesKnown    bool // each value is readable, and one that restate-lint understands
+	allValuesKnown    bool // every value could be read and is understood
 	allRequestsServed bool // no request failed that could have shown a loss
 	membersHoldCopies bool // each member of each untrimmed segment is a log server with its data
 	membersMatchLogs  bool // the members describe each segment as the log metadata does
-	disksAreOwn       bool // no node has the data of another cluster, or may have
+	disksAreOwn       bool // no node is known or suspected to hold another cluster's data
 	votersHaveDisks   bool // see hasMetadataDisk
 
 	copiesAreMissing bool // some member is known to lack its copies
@@ -141,8 +144,8 @@ func unknownDataSafety() DataSafety {
 	return DataSafety{Data: DataUnknown, SnapshotCoverage: coverage}
 }
 
-// findDataSafety assesses the data of all partitions, apart from LostDisks. It needs no nodes
-// configuration.
+// findDataSafety combines the durability of all partitions with the given evidence into a
+// DataSafety. It leaves LostDisks empty, and works even without a nodes configuration.
 func findDataSafety(facts *sim.ClusterEvidence, shown dataEvidence) DataSafety {
 	safety := unknownDataSafety()
 	var worst durability.Safety
@@ -256,8 +259,9 @@ func (st *Status) addMissingCopies(copies *logCopies) {
 	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
 }
 
-// addMixedDisks adds the condition for foreign data for which no node can be blamed. Without an
-// assessment, that is all foreign data, unless the documents themselves are of two clusters.
+// addMixedDisks adds MixedDisks if the capture contains data of another cluster that ForeignDisks
+// does not report: either no particular node can be blamed, or the cluster was not assessed. It
+// adds nothing if NotAssessed already reports that the documents come from two clusters.
 func (st *Status) addMixedDisks() {
 	foreign := &st.evidence.Durability.Foreign
 	isUnstated := foreign.IsUnattributed || foreign.Exists() && !st.IsAssessed()
@@ -266,7 +270,8 @@ func (st *Status) addMixedDisks() {
 	}
 }
 
-// MayHaveForeignData reports whether a node has the data of another cluster, or may have.
+// MayHaveForeignData reports whether some node is known or suspected to hold the data of another
+// cluster, or of another history of this cluster.
 func (st *Status) MayHaveForeignData() bool { return st.Has(ForeignDisks) || st.Has(MixedDisks) }
 
 // addDisputes adds the logs about whose sequencers the members contradict the log metadata.
@@ -315,8 +320,8 @@ type absentMembers struct {
 	logs, openLogs []cluster.LogID
 }
 
-// addSegment records that segment i of log has such a member. Logs must be added in ascending
-// order.
+// addSegment records that segment i of log references one of the members without copies. Logs must
+// be added in ascending order.
 func (m *absentMembers) addSegment(log *snapshots.Log, i int) {
 	with := func(logs []cluster.LogID) []cluster.LogID {
 		if len(logs) > 0 && logs[len(logs)-1] == log.ID {
@@ -342,7 +347,7 @@ func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
 		return member.IsLost() || holdsCopies(member)
 	})
 	isUndecodable := func(log *snapshots.Log) bool {
-		return len(log.Segments) == 0 || // Restate writes no empty chain
+		return len(log.Segments) == 0 || // Restate never writes a log without segments
 			slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
 	var members []cluster.Member
@@ -362,8 +367,8 @@ func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
 	return copies
 }
 
-// addLog checks the untrimmed segments of a log for missing copies. examine calls addMembers for a
-// segment, unless its result is known.
+// addLog adds log to c, and records which members of its untrimmed segments lack their copies.
+// examine is addMembers behind a cache, so that equal placements are examined only once.
 func (c *logCopies) addLog(
 	facts *sim.ClusterEvidence, log *snapshots.Log, examine func(*snapshots.Segment) segmentLoss,
 ) {
@@ -395,8 +400,10 @@ func (c *logCopies) addLog(
 	}
 }
 
-// addMembers records which of the members of segment are lost or unproven, and returns its loss.
-// A second call with the same members changes nothing.
+// addMembers adds the members of segment that have lost their copies to c.lost. It adds the other
+// members that are not known to hold their copies to c.unproven. It returns whether the segment has
+// a lost member, and whether a record may have no copy left. A second call with the same members
+// does not change c, so callers may cache the result.
 func (c *logCopies) addMembers(segment *snapshots.Segment, members []cluster.Member) (loss segmentLoss) {
 	for _, member := range members {
 		if member.IsLost() {

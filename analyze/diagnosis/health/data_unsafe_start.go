@@ -11,21 +11,22 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// This file decides the condition StartUnsafe. The start of a node loses acknowledged writes in two
+// This file decides the condition StartUnsafe. Starting a node can lose acknowledged writes in two
 // ways (measured with Restate 1.7.12 and 1.8.1):
+//   - The start causes an open segment to be sealed, and the members that respond may not know its
+//     last records, so the seal cuts these records off. See Status.ExposedLogs.
+//   - An absent node id is registered again, and counts its generations from 1. When the node
+//     reaches the generation that an open segment records for its sequencer, it writes that segment
+//     again from the beginning.
 //
-//   - It leads to the seal of an open segment, and no proof shows that the seal finds the true end.
-//     See Status.ExposedLogs.
-//   - An absent id returns at generation 1. Once it reaches the generation that an open segment
-//     names as its sequencer, it begins that segment anew.
-//
-// docs/contributing/absent-nodes.md has the measurements.
+// docs/contributing/absent-nodes.md lists the measurements.
 
-// addUnsafeStart adds SequencerNeeded and StartUnsafe, each at most once. If both causes of the latter
-// apply, it names the missing members, because their disks decide which recovery is possible.
+// addUnsafeStart adds the conditions SequencerNeeded and StartUnsafe if they apply, each at most
+// once. If a start risks both an unsafe seal and a repeated generation, StartUnsafe reports only
+// the seal and its missing members, because their disks decide which recovery is possible.
 func (a *assessor) addUnsafeStart() {
-	// A seal of these logs by their members alone may miss acknowledged records. A running sequencer
-	// still knows the true tail.
+	// If only the members take part in sealing an exposed log, the seal may miss acknowledged records.
+	// A sequencer that is still writing knows the true tail, and prevents that.
 	var withSequencer, withoutSequencer []cluster.LogID
 	for _, log := range a.status.ExposedLogs() {
 		if a.isSequencerWriting(log) {
@@ -43,8 +44,13 @@ func (a *assessor) addUnsafeStart() {
 	a.status.addIfAny(unsafeStart)
 }
 
-// findUnsafeSeals returns StartUnsafe for the logs whose seal may lose writes, with the members that
-// they miss. withUnknownTail has, in ascending order, the logs whose tail no running node may know.
+// findUnsafeSeals returns a StartUnsafe condition with the logs whose seal may lose writes, and the
+// nodes that these seals would lack. The condition lists no logs if there are none.
+//
+// A log is included if it is in withUnknownTail, which lists, in ascending order, the exposed logs
+// whose sequencers are not known to be writing. A log is also included if needsExcludedNode is
+// true, and its open segment has an absent or disabled member, or an absent sequencer node that may
+// be brought back (see withAbsentSequencer).
 func (a *assessor) findUnsafeSeals(withUnknownTail []cluster.LogID) Condition {
 	var logs []cluster.LogID
 	missing := nodeSet{}
@@ -61,8 +67,10 @@ func (a *assessor) findUnsafeSeals(withUnknownTail []cluster.LogID) Condition {
 	return Condition{Kind: StartUnsafe, Cause: causeMemberMissing, Nodes: sortedIDs(missing), Logs: logs}
 }
 
-// findReusableGenerations returns StartUnsafe for the logs whose sequencer has a generation that its
-// node can reach a second time, with those nodes.
+// findReusableGenerations returns a StartUnsafe condition with the logs whose sequencer node could
+// repeat a generation, and with those nodes. For example, if the open segment records the sequencer
+// N2:5 but N2 is registered as N2:3, two more starts produce a second N2:5. The condition lists no
+// logs if there are none.
 func (a *assessor) findReusableGenerations() Condition {
 	var logs []cluster.LogID
 	sequencers := nodeSet{}
@@ -75,7 +83,7 @@ func (a *assessor) findReusableGenerations() Condition {
 	return Condition{Kind: StartUnsafe, Cause: causeGenerationSetBack, Nodes: sortedIDs(sequencers), Logs: logs}
 }
 
-// openSegments iterates over the logs that end in a replicated segment, with that segment.
+// openSegments yields the id and the open segment of each log whose last segment is replicated.
 func (st *Status) openSegments(yield func(cluster.LogID, *snapshots.Segment) bool) {
 	for log := range st.evidence.Capture.EffectiveMetadata().Logs.All() {
 		if open := st.LatestSegment(log.ID); open.Placement != nil && !yield(log.ID, open) {
@@ -84,8 +92,9 @@ func (st *Status) openSegments(yield func(cluster.LogID, *snapshots.Segment) boo
 	}
 }
 
-// withAbsentSequencer appends the sequencer of an open segment to excluded if that node is absent
-// and has records of any segment, because an operator may bring it back.
+// withAbsentSequencer returns excluded, with the sequencer node of the open segment appended if
+// that node is absent and is a member of some untrimmed segment. An operator may bring such a node
+// back for its records.
 func (a *assessor) withAbsentSequencer(excluded []cluster.NodeID, open *snapshots.Segment) []cluster.NodeID {
 	if id := open.Sequencer.ID; a.status.IsAbsent(id) && a.copies.lost.nodes[id] {
 		excluded = append(excluded, id)
@@ -93,8 +102,9 @@ func (a *assessor) withAbsentSequencer(excluded []cluster.NodeID, open *snapshot
 	return excluded
 }
 
-// ExcludedMembers returns, in ascending order, the absent and disabled nodes that leave segments
-// under-replicated, and the other members whose records a seal of the CoveredLogs may miss.
+// ExcludedMembers returns, in ascending order, the nodeset members whose records Restate may
+// overlook. These are the absent or disabled nodes of the condition UnderReplicated, and the
+// members whose records a seal of one of the CoveredLogs may miss.
 func (st *Status) ExcludedMembers() []cluster.NodeID {
 	ids := lists.Filter(st.NodesWith(UnderReplicated), st.isExcluded)
 	for _, log := range st.CoveredLogs() {
@@ -115,10 +125,13 @@ func (st *Status) OpenOnExcludedNodes() (logs []cluster.LogID, members []cluster
 	return logs, lists.SortedUnion(members)
 }
 
-// LogsThatMayHideUnsafeStart returns, in ascending order, the logs for which a node that is down
-// could make a start unsafe: the open segment is exposed, has an absent or disabled member, or has a
-// sequencer whose generation can come again. A sealed segment does not count, because its chain
-// records where it ends. The result is empty if the input has live state.
+// LogsThatMayHideUnsafeStart returns, in ascending order, the logs for which starting a node could
+// lose writes if some node is down. A capture without live state cannot rule that out. The result
+// is nil if the capture shows which nodes are up, or if the cluster was not assessed.
+//
+// A log is included if it is one of the CoveredLogs, if its open segment has an absent or disabled
+// member, or if the sequencer node of that segment is absent or registered with a lower generation.
+// Sealed segments do not count, because the log metadata records where they end.
 func (st *Status) LogsThatMayHideUnsafeStart() (logs []cluster.LogID) {
 	if st.Basis != MetadataOnly || !st.IsAssessed() {
 		return nil
@@ -140,17 +153,22 @@ func (st *Status) isExcluded(id cluster.NodeID) bool {
 	return member.Class.IsAbsent() || member.State.HoldsNoData()
 }
 
-// membersBreakingOverlap returns the members whose records a seal of an open segment may miss.
+// membersBreakingOverlap returns the members of an open segment whose records a seal may miss, such
+// as removed nodes and nodes with an empty disk. See cluster.Member.BreaksOverlap.
 func (st *Status) membersBreakingOverlap(open *snapshots.Segment) []cluster.NodeID {
 	return cluster.IDs(lists.Filter(st.evidence.Durability.Members(open), func(member cluster.Member) bool {
 		return member.BreaksOverlap(open.Placement.Replication)
 	}))
 }
 
-// needsExcludedNode reports whether an absent or disabled node may have to return while open, the
-// last segment of log, is still open: for the only copy of a record, or to make a seal possible.
-// The first node to return may then seal the segment alone, or repeat a generation. The segment
-// must have such a node as a member or as its sequencer.
+// needsExcludedNode reports whether an absent or disabled node may have to be brought back while
+// the log's last segment is still open. That is dangerous, because the first node to return may
+// seal the segment alone, or repeat a generation. The given segment must be that last segment, and
+// must reference such a node as a member or as its sequencer.
+//
+// The node is needed if it may hold the only copy of a record. It is also needed if the sequencer
+// is not known to be writing, and the other nodes are not certain to be able to replace the
+// segment. The result is false if the quorums of the segment are unknown.
 func (a *assessor) needsExcludedNode(log cluster.LogID, open *snapshots.Segment) bool {
 	status := a.status
 	switch {
@@ -167,9 +185,11 @@ func (a *assessor) needsExcludedNode(log cluster.LogID, open *snapshots.Segment)
 	return mayNotRespond || status.Scenarios.Worst(canSeal) != sim.Yes
 }
 
-// isBelowGeneration reports whether live state or data directories show a registered node below
-// the generation of sequencer. Exported documents cannot show that: a node that restarted between
-// two exports looks the same.
+// isBelowGeneration reports whether the node of the given sequencer is registered with a lower
+// generation than the sequencer's, and was not observed to have reached that generation.
+//
+// It requires live state or data directories. For exported documents the result is always false,
+// because a node that restarted between the exports of two documents looks the same.
 func (a *assessor) isBelowGeneration(sequencer cluster.GenerationalNodeID) bool {
 	node := a.evidence.EffectiveNodes.Get(sequencer.ID)
 	showsOneMoment := a.evidence.HasLivenessData || a.hasOnlyDataDirs()
@@ -185,8 +205,9 @@ func (a *assessor) isBelowGeneration(sequencer cluster.GenerationalNodeID) bool 
 		!slices.ContainsFunc(a.capture.Observations.ForTarget(node.ID), hasReachedIt)
 }
 
-// LatestSegment returns the last segment of a log, and never nil. If the log moved on during the
-// capture, either the stored metadata or the nodes' cached copy can have it.
+// LatestSegment returns the last segment of a log. The result is never nil. If the log got a new
+// segment during the capture, the stored metadata and the nodes' cached copy can differ, and
+// LatestSegment returns the newer of their last segments.
 func (st *Status) LatestSegment(id cluster.LogID) *snapshots.Segment {
 	inUse := st.evidence.TailSegment(id)
 	stored := st.evidence.Capture.Logs.Get(id)
@@ -202,14 +223,16 @@ func (st *Status) IsAbsent(id cluster.NodeID) bool {
 	return st.evidence.EffectiveNodes.Class(id).IsAbsent()
 }
 
-// The rest of this file applies cluster.MaySealShort to the open segments of a capture. A log for
-// which it is true, or that has a member which may start empty, is called exposed: only the
-// sequencer of its open segment is certain to know the tail.
+// The rest of this file finds the exposed logs. A log is exposed if only the sequencer of its open
+// segment is certain to know the tail: either cluster.MaySealShort is true for that segment, or one
+// of its members is allowed to start with an empty disk.
 
-// ExposedLogs returns, in ascending order, the logs whose open segments can be sealed before an
-// acknowledged record, unless their sequencers supply the tail. The nodes in removed count as
-// removed from the nodes configuration. It returns nil if the cluster was not assessed, and omits
-// the logs whose nodesets are unknown: see ShowsAllNodesets.
+// ExposedLogs returns, in ascending order, the logs that can lose acknowledged records when their
+// open segment is sealed, unless the sequencer reports the true tail. The given nodes are treated
+// as if they had been removed from the nodes configuration, so that a caller can test a removal.
+//
+// It returns nil if the cluster was not assessed. It omits the logs whose nodesets are unknown: see
+// ShowsAllNodesets.
 func (st *Status) ExposedLogs(removed ...cluster.NodeID) (ids []cluster.LogID) {
 	if !st.IsAssessed() {
 		return nil
@@ -219,7 +242,8 @@ func (st *Status) ExposedLogs(removed ...cluster.NodeID) (ids []cluster.LogID) {
 		members = st.membersAtSeal(open, removed, members)
 		return exposesSeal(members, open.Placement.Replication)
 	}
-	if len(removed) == 0 { // otherwise the result depends on the ids of the members
+	// The cache ignores the ids of the members, which matter only if nodes are to be removed.
+	if len(removed) == 0 {
 		isExposed = durability.OncePerComposition(st.evidence.Durability, isExposed)
 	}
 	for log, open := range st.openSegments {
@@ -230,16 +254,20 @@ func (st *Status) ExposedLogs(removed ...cluster.NodeID) (ids []cluster.LogID) {
 	return ids
 }
 
-// exposesSeal reports whether an open segment with the given members is exposed. ExposedLogs relies
-// on a result that depends on neither the ids nor the order of members.
+// exposesSeal reports whether sealing an open segment with the given members and replication may
+// miss acknowledged records. ExposedLogs caches the result, so it must depend on neither the ids
+// nor the order of the members.
 func exposesSeal(members []cluster.Member, replication cluster.Replication) bool {
-	// No proof covers an empty start: a replica or a snapshot can have records that no member has.
+	// A member that may start empty always exposes the log, whatever the quorums: a replica or a
+	// snapshot can contain records that no member stores.
 	return slices.ContainsFunc(members, cluster.Member.MayStartEmpty) || cluster.MaySealShort(members, replication)
 }
 
-// membersAtSeal returns the members of an open segment as a seal may find them, once the nodes in
-// removed have been removed. It overwrites buffer, which may be nil. ExposedLogs requires that it
-// uses the id of a member only to find it in removed.
+// membersAtSeal returns the members of an open segment in the states that they may have at a future
+// seal. The nodes in removed count as removed, and a member that is marked as having lost its data
+// counts as read-write. The result overwrites buffer, which may be nil.
+//
+// The cache in ExposedLogs requires that a member's id is used only to look it up in removed.
 func (st *Status) membersAtSeal(
 	open *snapshots.Segment, removed []cluster.NodeID, buffer []cluster.Member,
 ) []cluster.Member {
@@ -255,31 +283,37 @@ func (st *Status) membersAtSeal(
 	return members
 }
 
-// ShowsAllNodesets answers whether a node that no known nodeset names is in none: all nodes and the
-// nodesets of all segments were read, from the stored metadata or from the nodes' cached copy.
+// ShowsAllNodesets reports whether all nodes and the nodesets of all segments were read, either
+// from the stored metadata or from the nodes' cached copy. Only then may a caller conclude that a
+// node which appears in no known nodeset is not referenced at all.
 func (st *Status) ShowsAllNodesets() bool { return st.dataEvidence.allSegmentsRead }
 
-// CoveredLogs returns, in ascending order, the exposed logs of the captured cluster whose
-// sequencers are running. Each sequencer must keep running until its log has a new segment. Without
-// live state, it is only assumed that no node has stopped since the export. The caller must not
-// modify the result.
+// CoveredLogs returns, in ascending order, the ExposedLogs that are safe for now, because their
+// sequencers are still writing and know the true tail. Each of these sequencers must keep running
+// until its log has a new segment. Without live state, the result assumes that no node has stopped
+// since the export. The caller must not modify the result.
 func (st *Status) CoveredLogs() []cluster.LogID { return st.Find(SequencerNeeded).Logs }
 
-// dependenceOnSequencers returns the condition SequencerNeeded for logs, which must be some of
-// CoveredLogs.
+// dependenceOnSequencers returns a SequencerNeeded condition with the given logs and their
+// sequencer nodes. The logs must be a subset of CoveredLogs.
 func (st *Status) dependenceOnSequencers(logs []cluster.LogID) Condition {
 	return Condition{Kind: SequencerNeeded, Nodes: st.SequencersOf(logs), Logs: logs}
 }
 
-// SequencersOf returns, in ascending order, the nodes that sequence the open segments of logs.
+// SequencersOf returns, in ascending order, the nodes that run the sequencers of the last segments
+// of the given logs.
 func (st *Status) SequencersOf(logs []cluster.LogID) []cluster.NodeID {
 	sequencerOf := func(id cluster.LogID) cluster.NodeID { return st.LatestSegment(id).Sequencer.ID }
 	return lists.SortedUnion(lists.Map(logs, sequencerOf))
 }
 
-// isSequencerWriting reports whether the process that sequences the open segment of log is certain
-// to take writes. Restate gets the tail from any sequencer that responds in time, and the writes
-// are the evidence that this one does.
+// isSequencerWriting reports whether the sequencer of the log's open segment is certain to accept
+// writes. Its node must be up and not impaired, and its registered generation must be readable and
+// no later than the one that the segment records. The log must be writable in every scenario. The
+// result is false for a capture of only data directories, and if mayLackLogServer is true.
+//
+// During a seal, Restate takes the tail from the sequencer if that responds in time. Successful
+// writes are the evidence that it would respond.
 func (a *assessor) isSequencerWriting(log cluster.LogID) bool {
 	status := a.status
 	sequencer := status.LatestSegment(log).Sequencer
@@ -289,15 +323,17 @@ func (a *assessor) isSequencerWriting(log cluster.LogID) bool {
 	}
 	registered := node.Generation.Generation // 0 if it is unreadable
 	isSameProcess := registered > 0 && registered <= sequencer.Generation
-	// Without live state, the operator confirms only that the nodes in service are up.
+	// Without live state, the operator is asked to confirm only that the nodes in service are up. A
+	// node that is out of service may therefore be down.
 	isConfirmed := a.evidence.HasLivenessData || !node.StorageState.IsOutOfService()
 	isDependable := isSameProcess && isConfirmed && status.IsUp(node.ID) && !status.IsImpaired(node.ID)
 	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
 	return isDependable && status.Scenarios.Worst(isWritable) == sim.Yes
 }
 
-// mayLackLogServer reports whether the scenarios count on a member of open whose log-server role is
-// in doubt.
+// mayLackLogServer reports whether the given open segment has a member that the scenarios count as
+// a log server, although the node may lack that role (see snapshots.Node.HasDoubtfulRole). Members
+// whose storage state says that they hold no data are ignored.
 func (a *assessor) mayLackLogServer(open *snapshots.Segment) bool {
 	return open.Placement != nil && slices.ContainsFunc(open.Placement.Nodeset, func(id cluster.NodeID) bool {
 		node := a.evidence.EffectiveNodes.Get(id)

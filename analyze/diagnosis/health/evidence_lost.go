@@ -34,10 +34,10 @@ type LostEvidence struct {
 	Command string `json:"command"`
 	// Unknown are the claims that need the result, in the order of Claims.
 	Unknown []Claim `json:"unknown"`
-	// Undelivered is the reason why the capturing machine could not ask a node, for lack of a route or
-	// of a TLS connection. It is "" if the request failed otherwise.
+	// Undelivered is the reason why the request never reached the node: the capturing machine had no
+	// route to it, or got no TLS connection. It is "" if the request failed in another way.
 	Undelivered evidence.FailureReason `json:"-"`
-	// Reason is that of the evidence.FailedRequest.
+	// Reason is why the request failed, copied from evidence.FailedRequest.
 	Reason evidence.FailureReason `json:"-"`
 
 	kind            documents.Kind
@@ -65,8 +65,9 @@ func (l *LostEvidence) Describe() string {
 	return l.Request + " failed"
 }
 
-// LacksRowsSilently reports whether rows of MissingNodes are absent without a warning. Those nodes
-// may well have responded, as when they were given more replicas after the query.
+// LacksRowsSilently reports whether the result lacks the rows of MissingNodes although the request
+// produced no error or warning. Those nodes may well have responded: for example, they may have
+// been assigned more replicas after the query.
 func (l *LostEvidence) LacksRowsSilently() bool {
 	return len(l.MissingNodes) > 0 && l.Error == "" && l.Reason == ""
 }
@@ -239,9 +240,9 @@ func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 	return lost
 }
 
-// isUndelivered reports whether a request failed only because the capturing machine could not ask a
-// node. Such a failure is never an observation of the cluster, whether a route, a CA or a client
-// certificate is missing.
+// isUndelivered reports whether a request failed only because the capturing machine could not reach
+// a node, for lack of a route, a CA certificate or a client certificate. Such a failure allows no
+// conclusion about the cluster.
 func isUndelivered(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
 	if failed.Reason.IsTLSFailure() {
 		return true
@@ -252,18 +253,20 @@ func isUndelivered(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) b
 	return failed.Reason.IsConnectFailure() && len(nodesWithoutRoute(facts)) > 0
 }
 
-// nodesWithoutRoute returns, in ascending order, the running nodes that only the capturing machine
-// cannot reach.
+// nodesWithoutRoute returns, in ascending order, the running nodes that are unreachable from the
+// capturing machine, but not from their peers.
 func nodesWithoutRoute(facts *sim.ClusterEvidence) []cluster.NodeID {
 	return facts.NodesWhere(func(n *sim.Node) bool { return n.ClientHasNoRoute })
 }
 
-// routesHideLinks reports whether the missing routes of the capturing machine leave a link between
-// two nodes unseen from both ends. The peers of a single such node show enough about it.
+// routesHideLinks reports whether the capturing machine lacks a route to two or more nodes, so that
+// neither end of the link between them could be asked about it. If only one node lacks a route, its
+// peers report on all its links.
 func routesHideLinks(facts *sim.ClusterEvidence) bool { return len(nodesWithoutRoute(facts)) > 1 }
 
-// unaskedServers returns the request for the states of the metadata servers as failed, if missing
-// routes hide them. restatectl reports success as long as it reaches one server.
+// unaskedServers returns a failed request for the states of the metadata servers if routesHideLinks
+// is true, and a voter is among the nodes without a route. Otherwise it returns nil. The capture
+// does not record this failure, because restatectl reports success if it reaches any one server.
 func unaskedServers(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	voters := lists.Filter(nodesWithoutRoute(facts), facts.IsVoter)
 	if !routesHideLinks(facts) || len(voters) == 0 {
@@ -274,11 +277,12 @@ func unaskedServers(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	}
 }
 
-// unsentProbes returns the link probe as not sent, if the capture script left out two or more
-// running nodes. A broken link between those would not show.
+// unsentProbes returns a failed link probe, with the reason NotSent, if there are two or more
+// running nodes that the capture script did not ask. A broken link between such nodes would go
+// unnoticed. Otherwise it returns nil.
 func unsentProbes(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	if facts.Capture.Live == nil {
-		return nil // no node serves queries, and their loss is reported instead
+		return nil // no node serves queries, which is reported instead
 	}
 	running := facts.NodesWhere(func(n *sim.Node) bool { return n.Running == sim.Yes })
 	unasked := facts.Capture.Record.UnaskedNodes(running)

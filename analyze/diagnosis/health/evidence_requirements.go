@@ -239,8 +239,9 @@ func mayHideNodeState(status *Status, failed *evidence.FailedRequest) bool {
 	return len(status.disputedNodes()) > 0 || len(status.Unresponsive) > 0
 }
 
-// mayHideBrokenLink reports whether a probe that could have shown a broken link was not sent, or
-// failed as a whole.
+// mayHideBrokenLink reports whether the failure of a probe may have concealed a broken link between
+// two nodes. That is so if the probe was never sent. It is also so if the probe failed as a whole,
+// and either isSporadic is true or missing routes hide a link (see routesHideLinks).
 func mayHideBrokenLink(status *Status, failed *evidence.FailedRequest) bool {
 	facts := status.evidence
 	if failed.Reason == evidence.NotSent {
@@ -253,8 +254,9 @@ func mayHideBrokenLink(status *Status, failed *evidence.FailedRequest) bool {
 	return isUnseenFromBothEnds || isSporadic(facts, failed)
 }
 
-// lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
-// node that is starting does not count, because the scenarios do not rely on it.
+// lacksRows reports whether the result of the failed query lacks the rows of some running node.
+// hasRows selects the nodes that are expected to contribute rows. A node that is starting does not
+// count, because the scenarios do not rely on it.
 func lacksRows(facts *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
 	return slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool {
 		return n.Running == sim.Yes && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
@@ -306,9 +308,12 @@ func isLeaderObserved(facts *sim.ClusterEvidence, id cluster.PartitionID) bool {
 	return facts.LeaderStatus(id) != nil || facts.HasRecentProgress(id) || facts.RespondedToRead(id)
 }
 
-// isSporadic reports whether failed is the only probe that the node did not answer. A node that
-// answers no probe is down, unreachable or without the admin role, which is an observation. A probe
-// that got no TLS connection is never an observation.
+// isSporadic reports whether a probe failed through a running admin node that responded to its
+// other probes. Such a failure is lost evidence. If a node responds to no probe, that is itself an
+// observation: the node is down, unreachable or without the admin role.
+//
+// A TLS failure at a running admin node always counts as sporadic, because it allows no conclusion
+// about the cluster.
 func isSporadic(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
 	node := facts.Node(failed.Through)
 	if node == nil || node.Running != sim.Yes || !node.HasRole(cluster.RoleAdmin) {

@@ -32,8 +32,9 @@ const (
 	// FaultUnreachable means that the node is running but peers cannot connect to it: its
 	// advertised address is wrong, or a link is broken.
 	FaultUnreachable Kind = "unreachable"
-	// FaultWritesRejected means that the node's log server rejects writes because its disk was full
-	// or failed. It does so until it is restarted. The rule node-disk-full reports it.
+	// FaultWritesRejected means that the node's log server rejects writes because its disk was full or
+	// failed. The server keeps rejecting them until it is restarted. The rule node-disk-full reports
+	// this fault.
 	FaultWritesRejected Kind = "writes-rejected"
 	// FaultReadOnlyOption means that the node's log server rejects writes because it runs with the
 	// option log-server.read-only.
@@ -61,7 +62,8 @@ const (
 	// FaultFlaky means that the node responds intermittently.
 	FaultFlaky Kind = "flaky"
 	// FaultUnreachableFromClient means that the node did not respond at its advertised address,
-	// although the capturing machine has a route to it. Without a route, only evidence is lost.
+	// although the capturing machine has a route to it. A missing route is not a fault of the node,
+	// and counts only as lost evidence.
 	FaultUnreachableFromClient Kind = "unreachable-from-client"
 	// FaultUnexplained means that a request to the node failed with an unrecognized error.
 	FaultUnexplained Kind = "unexplained"
@@ -153,10 +155,12 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	if a.capture.Live.RejectsWrites(node.ID) {
 		faults = append(faults, a.causeOfRejectedWrites(node.ID))
 	}
-	if node.Stalled && len(faults) == 0 && !node.Flaky { // those faults would explain the stall
+	// Isolation, rejected writes or flakiness would already explain a stall.
+	if node.Stalled && len(faults) == 0 && !node.Flaky {
 		faults = append(faults, FaultStalled)
 	}
-	lacksRole := node.LacksRole(cluster.RoleLogServer) && !a.evidence.MigratingMetadata // which is the fault then
+	// During a metadata migration, the migration is the fault, and not the missing role.
+	lacksRole := node.LacksRole(cluster.RoleLogServer) && !a.evidence.MigratingMetadata
 	if lacksRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID] {
 		faults = append(faults, FaultNoLogServerRole)
 	}
@@ -257,10 +261,10 @@ func (a *assessor) backoffLogs() []cluster.LogID {
 	return a.backingOff
 }
 
-// isolatedSequencers returns the nodes whose sequencers are backing off although all their log
-// servers have been up and healthy throughout, which suggests a network partition between them. It
-// omits nodes that are log servers themselves, whose backoff may stem from a recent outage of their
-// peers.
+// isolatedSequencers returns the nodes whose sequencers are waiting to retry a write, although all
+// members of their nodesets have been up and healthy throughout. That suggests a network partition
+// between the sequencer and the log servers. It omits nodes that are log servers themselves, whose
+// backoff may stem from a recent outage of their peers.
 func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
 	for _, log := range a.backoffLogs() {
 		tail := a.evidence.TailSegment(log)
@@ -293,9 +297,9 @@ func (a *assessor) mayHaveRestartedDuringBackoff(logServer, sequencer cluster.No
 	return a.capture.Observations.Uptime(logServer) < min(maxBackoff, sequencerUptime)
 }
 
-// unjoinedPeerAddresses returns the addresses of the other metadata servers that the only node of a
-// cluster is configured with, if auto-provision is on. The other servers may have provisioned
-// clusters of their own, or may not have started yet.
+// unjoinedPeerAddresses returns the addresses of the other metadata servers in the settings of a
+// single-node cluster that has auto-provision on. For any other cluster it returns nil. The other
+// servers may have provisioned clusters of their own, or may not have started yet.
 func (a *assessor) unjoinedPeerAddresses() (others []string) {
 	isOn := func(s *evidence.Setting) bool { return s.Value == "true" }
 	autoProvisions := slices.ContainsFunc(a.capture.Live.SettingsOf(evidence.SettingAutoProvision), isOn)

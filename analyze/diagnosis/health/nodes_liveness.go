@@ -12,7 +12,7 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// A Liveness says which nodes are up, and how they are connected. Its lists of ids are in
+// A Liveness describes which nodes are up, and how they are connected. Its lists of ids are in
 // ascending order, unless stated otherwise.
 type Liveness struct {
 	// Unresponsive are the registered nodes that the capture shows as down or unreachable, and
@@ -20,8 +20,9 @@ type Liveness struct {
 	Unresponsive []cluster.NodeID
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
 	PossiblyRunning []cluster.NodeID
-	// AddressSharers are the nodes that are only assumed to be up, and have the address of another
-	// node. Some of them must be unreachable, so no gate may rely on that assumption.
+	// AddressSharers are the registered nodes that have the same address as another node. The list is
+	// set only if the capture has no liveness data, so that all nodes are assumed to be up. Some of
+	// these nodes must be unreachable, so no gate may rely on that assumption.
 	AddressSharers []cluster.NodeID `json:"-"`
 	// Scenarios are the states of nodes and links that fit the evidence, with the failures that
 	// the caller assumed.
@@ -34,14 +35,16 @@ type Liveness struct {
 	evidence           *sim.ClusterEvidence
 	deadAtEnd          []cluster.NodeID // the result of findDeadAtEnd
 	hasAssumedFailures bool             // the caller assumed a running node to be down
-	// networkGroups is Components without those that consist of rejected nodes.
+	// networkGroups is like Components, but omits each component in which all nodes are rejected by
+	// their peers (see isRejected), because the network is not what separates it.
 	networkGroups [][]cluster.NodeID
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
 	// component as the cluster from which the others are isolated.
 	isEvenSplit bool
 }
 
-// findLiveness returns the state of the nodes and links if the nodes assumedDown fail too.
+// findLiveness returns which nodes are up and how they are connected. The nodes in assumedDown are
+// treated as failed, in addition to those that the capture shows as down.
 func findLiveness(facts *sim.ClusterEvidence, assumedDown []cluster.NodeID) Liveness {
 	isUnresponsive := func(n *sim.Node) bool { return n.Running != sim.Yes || slices.Contains(assumedDown, n.ID) }
 	l := Liveness{
@@ -71,7 +74,10 @@ func findLiveness(facts *sim.ClusterEvidence, assumedDown []cluster.NodeID) Live
 // The result is nil if the cluster was not assessed.
 func (l *Liveness) ResponsiveView() sim.Scenarios { return l.responsiveViewOf(l.Scenarios) }
 
-// responsiveViewOf is like ResponsiveView, for scenarios that were derived from l.Scenarios.
+// responsiveViewOf narrows the given scenarios to the view of the responsive nodes (see
+// ResponsiveView). If an unresponsive node may be running behind a network partition, it keeps only
+// the first, pessimistic scenario, and otherwise all. The scenarios must have been derived from
+// l.Scenarios.
 func (l *Liveness) responsiveViewOf(scenarios sim.Scenarios) sim.Scenarios {
 	if l.HasUnprovenStop() {
 		return scenarios[:1] // the pessimistic scenario
@@ -87,8 +93,8 @@ func (l *Liveness) HasUnprovenStop() bool {
 	})
 }
 
-// findComponents groups the nodes that are up by network connectivity. The results are documented
-// with the fields of the same names.
+// findComponents groups the nodes that are up by network connectivity. It returns the values for
+// the fields Components, networkGroups and isEvenSplit.
 func (l *Liveness) findComponents() (components, networkGroups [][]cluster.NodeID, isEvenSplit bool) {
 	hasUpNode := func(group []cluster.NodeID) bool { return slices.ContainsFunc(group, l.IsUp) }
 	groups := lists.Filter(l.evidence.ConnectedGroups(), hasUpNode)
@@ -102,8 +108,9 @@ func (l *Liveness) findComponents() (components, networkGroups [][]cluster.NodeI
 	return components, networkGroups, len(groups) > 1 && l.evidence.CompareGroups(groups[0], groups[1]) == 0
 }
 
-// isRejected reports whether peers refuse the connections of the registered node id because of its
-// generation, or its lack of one. Such a failure shows no fault of the network, or of the peer.
+// isRejected reports whether peers refuse connections from the given registered node, because it
+// reuses a generation or has not obtained one yet. Such a failed connection does not indicate a
+// fault of the network or of the peer.
 func (l *Liveness) isRejected(id cluster.NodeID) bool {
 	node := l.evidence.Node(id)
 	return node.GenerationReused || node.AwaitsStore
@@ -129,9 +136,10 @@ func (l *Liveness) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 	return nil
 }
 
-// NodeAtAddressOf returns the node that is up at the address of node under another name, or nil
-// if there is none. A capture does not show whether one server was renamed, or whether another has
-// taken the address: containers swap addresses (measured with Restate 1.7.12 and 1.8.1).
+// NodeAtAddressOf returns a node that is up and has the same address as the given node, but another
+// name. It returns nil if there is none. A capture does not show whether one server was renamed, or
+// whether another server has taken the address: containers can swap addresses (measured with
+// Restate 1.7.12 and 1.8.1).
 func (l *Liveness) NodeAtAddressOf(node *snapshots.Node) *snapshots.Node {
 	sameAddress := l.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
 		return n.Address != "" && n.Address == node.Address && n.Name != node.Name && l.IsUp(n.ID)
@@ -139,9 +147,10 @@ func (l *Liveness) NodeAtAddressOf(node *snapshots.Node) *snapshots.Node {
 	return cmp.Or(sameAddress...)
 }
 
-// isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a
-// network partition or listen at another address, no peer reported it dead, or the connection
-// attempt was throttled.
+// isPossiblyRunning reports whether node is unresponsive, but its process may still be running.
+// That is so if the node may be behind a network partition or listen at another address, if no peer
+// reported it dead, or if the connection attempt was throttled and no other node is up at its
+// address. It is false if a server of another cluster responds at that address.
 func (l *Liveness) isPossiblyRunning(node *sim.Node) bool {
 	switch {
 	case node.Running == sim.Yes, node.AddressHeldByOtherCluster:
@@ -152,13 +161,14 @@ func (l *Liveness) isPossiblyRunning(node *sim.Node) bool {
 	return node.FailureReason == evidence.Throttled && l.NodeAtAddressOf(node.Node) == nil
 }
 
-// A capture takes seconds, and reads the table of nodes last. A node that is dead there may have
-// answered every earlier request, so the scenarios count it as running. It may have stopped, or have
-// paused, or have a wrong clock. That proves no outage, but no stop may rely on such a node. The
-// same holds for a node that has announced its shutdown there.
+// A capture takes several seconds, and reads the table of nodes last. A node that this table lists
+// as dead may have responded to every earlier request, so the scenarios count it as running. The
+// node may have stopped or paused, or its clock may be skewed. That does not prove an outage, but a
+// decision to stop other nodes must not rely on this node. The same holds for a node that the table
+// lists as shutting down.
 
-// findDeadAtEnd returns the nodes that count as up, although the newest view has them as dead or
-// as shutting down.
+// findDeadAtEnd returns the nodes that count as up, although the table of nodes lists them as dead
+// or shutting down at the end of the capture.
 func (l *Liveness) findDeadAtEnd() []cluster.NodeID {
 	return l.evidence.NodesWhere(func(n *sim.Node) bool {
 		newest := l.evidence.Capture.Live.Node(n.ID)
@@ -168,18 +178,21 @@ func (l *Liveness) findDeadAtEnd() []cluster.NodeID {
 	})
 }
 
-// isShuttingDown reports whether node id has announced its shutdown in the newest view.
+// isShuttingDown reports whether the node had announced its shutdown when the capture read the
+// table of nodes.
 func (l *Liveness) isShuttingDown(id cluster.NodeID) bool {
 	newest := l.evidence.Capture.Live.Node(id)
 	return newest != nil && newest.State == evidence.FailingOver
 }
 
-// possiblyStoppedNodes returns the nodes in service that are dead at the end of the capture, and for
-// which no other condition explains that.
+// possiblyStoppedNodes returns the nodes for the condition NodesDeadAtEnd: those that are in
+// service and were dead or shutting down at the end of the capture. It omits impaired, starting and
+// restarted nodes, for which another condition explains that.
 func (a *assessor) possiblyStoppedNodes() []cluster.NodeID {
 	status := a.status
 	if status.LacksEvidence(ClaimRestartable) {
-		return nil // the failed requests already rule out a yes, and waiting may not help
+		// The failed requests already keep a gate from passing, and waiting may not help.
+		return nil
 	}
 	explained := slices.Concat(status.Impaired, status.NodesWith(NodesStarting, NodesRestarted))
 	return lists.Filter(status.deadAtEnd, func(id cluster.NodeID) bool {
@@ -187,8 +200,9 @@ func (a *assessor) possiblyStoppedNodes() []cluster.NodeID {
 	})
 }
 
-// nodesCriticalAtEnd returns the nodes whose loss may cause an outage if the possiblyStoppedNodes
-// have stopped.
+// nodesCriticalAtEnd returns the nodes that are up, and whose loss may cause an outage if the nodes
+// that were dead at the end of the capture have really stopped. It returns nil if
+// possiblyStoppedNodes finds none.
 func (a *assessor) nodesCriticalAtEnd() []cluster.NodeID {
 	if len(a.possiblyStoppedNodes()) == 0 {
 		return nil
@@ -198,8 +212,10 @@ func (a *assessor) nodesCriticalAtEnd() []cluster.NodeID {
 	})
 }
 
-// DeadNodesNeededWithout returns the other nodes that are dead in the newest view of the capture, if
-// the cluster may need them while the nodes ids are down. Otherwise it returns nil.
+// DeadNodesNeededWithout checks whether stopping the given nodes relies on other nodes that count
+// as up, but were dead or shutting down at the end of the capture. It returns those other nodes if
+// losing them together with the given nodes would, or might, cause an outage. Otherwise it returns
+// nil.
 func (st *Status) DeadNodesNeededWithout(budget *sim.Budget, ids ...cluster.NodeID) []cluster.NodeID {
 	others := lists.Without(st.deadAtEnd, ids)
 	if len(others) == 0 {
@@ -211,8 +227,9 @@ func (st *Status) DeadNodesNeededWithout(budget *sim.Budget, ids ...cluster.Node
 	return nil
 }
 
-// GroupBySharedAddress returns each group of two or more of nodes that have the same host and port.
-// It omits addresses that do not parse, and Unix sockets, which are local to each machine.
+// GroupBySharedAddress groups the given nodes by host and port, and returns the groups with at
+// least two nodes. It ignores addresses that cannot be parsed, and Unix sockets, which are local to
+// each machine.
 func GroupBySharedAddress(nodes []*snapshots.Node) [][]*snapshots.Node {
 	endpointOf := func(node *snapshots.Node) cluster.Endpoint {
 		address, _ := cluster.ParseEndpoint(node.Address)
@@ -224,7 +241,8 @@ func GroupBySharedAddress(nodes []*snapshots.Node) [][]*snapshots.Node {
 	})
 }
 
-// findAddressSharers returns the value of Liveness.AddressSharers.
+// findAddressSharers returns the registered nodes that share their address with another node. It
+// returns nil if the capture has liveness data.
 func (l *Liveness) findAddressSharers() []cluster.NodeID {
 	if l.evidence.HasLivenessData {
 		return nil
@@ -233,7 +251,8 @@ func (l *Liveness) findAddressSharers() []cluster.NodeID {
 	return lists.SortedUnion(lists.Map(GroupBySharedAddress(registered), snapshots.NodeIDs)...)
 }
 
-// DescribeAddressSharers returns the sentences about AddressSharers, which must not be empty.
+// DescribeAddressSharers returns a message that explains that the AddressSharers cannot all be up,
+// and asks for a full capture. st.AddressSharers must not be empty.
 func (st *Status) DescribeAddressSharers() message.Message {
 	return message.Nodes(st.AddressSharers...).Format("Not all nodes can be up: each of {nodes} shares its address " +
 		"with another node. Ask again on a full capture, from `restate-lint capture`.")

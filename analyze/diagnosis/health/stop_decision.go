@@ -27,9 +27,12 @@ type Decision struct {
 // An Answer states whether the cluster can do without some nodes.
 type Answer string
 
-// The answers. Yes needs the evidence for ClaimRestartable and ClaimDataSafe, as far as the capture
-// requested it. No needs proof, and outranks Undecided, except for CannotRestart. Wait means that
-// the cluster is still recovering, and that a later capture may give Yes.
+// The values of Answer.
+//
+// Yes requires the evidence for ClaimRestartable and ClaimDataSafe, as far as the capture requested
+// that evidence. No requires proof of an obstacle. If there are grounds for both No and Undecided,
+// the answer is No, unless the obstacle is CannotRestart. Wait means that the cluster is still
+// recovering, and that a later capture may give Yes.
 const (
 	Yes       Answer = "yes"
 	No        Answer = "no"
@@ -40,54 +43,66 @@ const (
 // An Obstacle is a reason not to stop nodes.
 type Obstacle string
 
-// The obstacles, in order of precedence: lost writes come before downtime.
+// The values of Obstacle, in order of precedence: if several apply, a Decision reports the first.
+// The risk of losing writes comes before downtime.
 const (
 	UnsafeStart   Obstacle = "start-unsafe"   // a stop, a start or a new replica can lose acknowledged writes
 	StoreDefect   Obstacle = "store-defect"   // the metadata store cannot start a node
 	CurrentOutage Obstacle = "current-outage" // the captured cluster has an outage
-	// RestartForbidden stands for any other Prohibition. An unstated one ranks after DataAtRisk.
+	// RestartForbidden means that a Prohibition other than the two above forbids the restart. If
+	// Prohibition.IsUnstated is true, the obstacle ranks after DataAtRisk.
 	RestartForbidden Obstacle = "restart-forbidden"
-	// Recovering means that a node has just restarted, or that a replica is catching up. If only
-	// the spares that the stop needs are behind, it ranks just before TooLittleRedundancy.
+	// Recovering means that a node has just restarted, or that a replica is catching up. If the only
+	// cause is that the spares for this particular stop are behind, the obstacle ranks just before
+	// TooLittleRedundancy.
 	Recovering Obstacle = "recovering"
-	// PredictedOutage means that the failure of the nodes causes an outage, in a cluster that has or
-	// may have a fault.
+	// PredictedOutage means that stopping the nodes would cause an outage, and that the cluster
+	// already has a fault, or may have one.
 	PredictedOutage Obstacle = "predicted-outage"
 	DataAtRisk      Obstacle = "data-at-risk" // data is at risk or lost
-	// TooLittleRedundancy is like PredictedOutage, but the cluster has no fault, so that waiting cannot
-	// help. It follows every danger to the cluster, because an operator may accept that downtime.
+	// TooLittleRedundancy means that stopping the nodes would cause an outage although the cluster has
+	// no fault, so waiting cannot help. It ranks after every danger to the cluster, because an
+	// operator may choose to accept this downtime.
 	TooLittleRedundancy Obstacle = "no-redundancy"
 	// UnknownAvailability means that the capture does not show whether the cluster stays available.
 	UnknownAvailability Obstacle = "unknown-availability"
 	// MissingEvidence means that a request of the capture failed, or that its input is unreadable.
 	MissingEvidence Obstacle = "lost-evidence"
-	// AbsentNode means that a selected id is removed or unknown. Its server may run under a new id.
+	// AbsentNode means that one of the nodes to be stopped is removed or unknown. Its server may be
+	// running under a new id.
 	AbsentNode Obstacle = "absent-node"
-	// CannotRestart means that the cluster can spare the nodes, but that one of them would not come
-	// back. It is not a prohibition: the node may be stopped permanently, or restarted with the fix.
+	// CannotRestart means that the cluster can do without the nodes, but that one of them would fail
+	// to start again. This is not a Prohibition: the node may be stopped permanently, or be restarted
+	// once the cause is fixed.
 	CannotRestart Obstacle = "cannot-restart"
-	// IncompleteCheck means that the caller requires a complete check, and a part was not checked.
+	// IncompleteCheck means that the caller requires a complete check, and that something could not be
+	// checked.
 	IncompleteCheck Obstacle = "incomplete"
-	// FailedPrecondition is for a change other than a stop: the planner would take other steps
-	// first.
+	// FailedPrecondition means that the planner would take other steps before the requested change. It
+	// applies only to changes other than a stop.
 	FailedPrecondition Obstacle = "failed-precondition"
 )
 
-// A StopContext has the facts about a stop of nodes that the status and the loss do not show.
+// A StopContext holds the facts about a proposed stop of nodes that Status.Decide needs in addition
+// to the Status and the simulated loss.
 type StopContext struct {
-	// Prohibitions are those against the nodes. If there are none, those of the status still apply.
+	// Prohibitions are the prohibitions that concern the nodes to be stopped. If the list is empty,
+	// Status.Prohibitions is used instead.
 	Prohibitions Prohibitions
-	// NeededDeadNodes is the result of Status.DeadNodesNeededWithout.
+	// NeededDeadNodes are the nodes that the stop relies on, but that were dead or shutting down at
+	// the end of the capture. See Status.DeadNodesNeededWithout.
 	NeededDeadNodes []cluster.NodeID
-	// AwaitedSpares is the result of Status.AwaitedSpares for Stop.
+	// AwaitedSpares are the replicas that may have to take over, but are not ready. See
+	// Status.AwaitedSpares, with the departure Stop.
 	AwaitedSpares []Replica
 	IsUnchecked   bool // the nodesets of the capture could not be checked, or a rule did not run
 	IsAbsent      bool // one of the nodes is not registered
-	IsUnstartable bool // one of the nodes runs, and would not come back
+	IsUnstartable bool // one of the nodes is running, but would fail to start again
 }
 
-// LossWithout returns what stops if the nodes ids fail too, as [sim.Simulator.LossWithout] does. It
-// is Uncertain if the cluster was not assessed.
+// LossWithout returns the parts of the cluster that would become unavailable if the given nodes
+// failed, in addition to the nodes that are already down. See [sim.Simulator.LossWithout]. The
+// result has Uncertain set if the cluster was not assessed.
 func (st *Status) LossWithout(budget *sim.Budget, ids ...cluster.NodeID) sim.Loss {
 	if st.simulator == nil {
 		return sim.Loss{Uncertain: true}
@@ -95,8 +110,9 @@ func (st *Status) LossWithout(budget *sim.Budget, ids ...cluster.NodeID) sim.Los
 	return st.simulator.LossWithout(budget, ids...)
 }
 
-// Decide decides whether nodes may stop whose failure causes loss. The answer is that of the first
-// row of stopCriteria that applies, or Yes if none does.
+// Decide returns whether some nodes may be stopped, and the obstacle if they may not. loss is the
+// result of LossWithout for these nodes, and context holds the other facts about them. The answer
+// comes from the first row of stopCriteria that applies, and is Yes if none does.
 func (st *Status) Decide(loss sim.Loss, context StopContext) Decision {
 	for first := range st.obstacles(loss, context) {
 		return Decision{Answer: first.Answer, Obstacle: first.Obstacle, Loss: loss, Causes: first.Causes}
@@ -107,11 +123,13 @@ func (st *Status) Decide(loss sim.Loss, context StopContext) Decision {
 // IsDataAtRisk reports whether data is at risk or lost. No gate allows a stop then.
 func (st *Status) IsDataAtRisk() bool { return st.Data == AtRisk || st.Data == Lost }
 
-// Awaited returns the conditions that may end unaided, and for which the next restart has to wait.
-// If that restart needs spares that are not ready, the last condition is about those.
+// Awaited returns the conditions for which the next restart has to wait: the transient ones, such
+// as NodesStarting, which may end without an operator's help. If the caller passes the unready
+// spares that this restart needs, Awaited appends a SparesBehind condition for them.
 func (st *Status) Awaited(spares ...Replica) []Condition {
 	awaited := lists.Filter(st.Conditions, func(c Condition) bool {
-		// No prediction relies on a node that is down, so a suspicion about it changes nothing.
+		// The predictions already do without a node that is down, so a suspicion that concerns only such
+		// nodes is no reason to wait.
 		isMoot := c.IsSuspected && !slices.ContainsFunc(c.Nodes, st.IsUp)
 		return c.Kind.traits().isTransient && !isMoot
 	})
@@ -121,8 +139,8 @@ func (st *Status) Awaited(spares ...Replica) []Condition {
 	return awaited
 }
 
-// DescribeWait returns the sentence for c, which is the reason for the answer Wait. If a replica is
-// behind, it adds what to do if waiting does not help.
+// DescribeWait returns the text that explains the answer Wait, for the condition c that caused it.
+// If c is about replicas that are behind, it appends SlowFollowerAdvice.
 func (st *Status) DescribeWait(c Condition) string {
 	isBehind := c.Lag > 0 || c.Kind == ReplicasCatchingUp
 	return st.Describe(c).String() + wording.If(isBehind, " "+SlowFollowerAdvice)
@@ -138,25 +156,29 @@ func (st *Status) MustWait() bool {
 	return st.service().isServing() && !isRefused && len(st.Awaited()) > 0
 }
 
-// A Reason is one obstacle to a stop, with the nodes and the replicas that it is about.
+// A Reason is one argument against stopping nodes. A stop can have several, and a Decision reports
+// only the first.
 type Reason struct {
 	Ground Ground
-	// Answer and Obstacle are those of the Decision, if no other reason precedes this one.
+	// Answer and Obstacle are copied to the Decision if this is the first reason.
 	Answer   Answer
 	Obstacle Obstacle
 	// Causes are the conditions behind the reason, the most urgent first. The list may be empty.
 	Causes []Condition
-	// Nodes are set if the reason is about nothing but these nodes. They are in ascending order.
+	// Nodes lists, in ascending order, the nodes that cause the reason. It is set only if these nodes
+	// are the whole cause, so that the reason no longer applies once all of them are waived.
 	Nodes []cluster.NodeID
-	// Replicas are set if the reason is about nothing but these replicas.
+	// Replicas lists the replicas that cause the reason. Like Nodes, it is set only if they are the
+	// whole cause.
 	Replicas []Replica
 }
 
-// A Ground is the kind of a Reason. It is more specific than an Obstacle, and appears in no report.
-// Each transient Kind is a ground too, under its own name.
+// A Ground identifies the kind of a Reason, so that the table waivers can refer to it. It is more
+// specific than an Obstacle, and is never printed. Each transient Kind, such as NodesStarting, is
+// also used as a Ground, by conversion.
 type Ground string
 
-// The grounds of stopCriteria, apart from the transient kinds.
+// The grounds that stopCriteria produces, in addition to the transient kinds.
 const (
 	GroundUnsafeStart         Ground = "unsafe-start"
 	GroundStoreDefect         Ground = "store-defect"
@@ -182,29 +204,31 @@ const (
 	GroundCannotRestart       Ground = "cannot-restart"
 )
 
-// A proposedStop is the input of stopCriteria: a stop of nodes whose failure causes loss.
+// A proposedStop bundles all that the rows of stopCriteria need to judge a stop: the status of the
+// cluster, the context, and the simulated loss.
 type proposedStop struct {
 	*Status
 	StopContext
 	loss sim.Loss
-	// prohibitions are those of the StopContext, or else those of the status.
+	// prohibitions is StopContext.Prohibitions or, if that is empty, Status.Prohibitions.
 	prohibitions Prohibitions
 }
 
-// A criterion is one row of stopCriteria.
+// A criterion is one row of stopCriteria: a test, and the answer to give if the test applies.
 type criterion struct {
 	ground   Ground
 	answer   Answer
 	obstacle Obstacle
 	applies  func(*proposedStop) bool
-	// reasons returns the details of each reason, without the three fields above. If it is nil,
-	// there is one reason without details. It sets the Ground only if ground is empty.
+	// reasons builds the reasons, with their causes, nodes and replicas. The method find then fills in
+	// the ground, the answer and the obstacle of the row. If ground is empty, reasons must set
+	// Reason.Ground itself. If reasons is nil, the row gives one reason without details.
 	reasons func(*proposedStop) []Reason
 }
 
-// stopCriteria lists all that speaks against a stop, in order of precedence. A ground has two rows
-// if its rank depends on the state of the cluster. An exception for a repair has to pass the same
-// rows: see waivers.
+// stopCriteria lists every reason to refuse or postpone a stop, in order of precedence. A ground
+// has two rows if its rank depends on the state of the cluster. A restart that is part of a repair
+// is checked against the same rows, apart from the exceptions in the table waivers.
 var stopCriteria = []criterion{
 	{GroundUnsafeStart, No, UnsafeStart, isForbidden(UnsafeStart), causedBy(StartUnsafe, SequencerNeeded)},
 	{GroundStoreDefect, No, StoreDefect, isForbidden(StoreDefect), causedBy(StoreDefective, DocumentUndecodable)},
@@ -229,8 +253,9 @@ var stopCriteria = []criterion{
 	{GroundUnknownService, Undecided, UnknownAvailability, hasService(ServiceUnknown), causedByDoubts},
 	{GroundPossibleDowntime, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.loss.LeavesUnknown() }, causedByDoubts},
-	// With any of the next four, the cluster may have a fault that the scenarios omit. Any timeout
-	// counts, because a start that explains it does not rule out such a fault.
+	// If one of the next four rows applies, the cluster may have a fault that the scenarios omit.
+	// Every ingress timeout counts, even one that a starting node explains, because that explanation
+	// does not rule out such a fault.
 	{GroundUnobservedReplicas, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.PartitionsUnobserved }, causedByDoubts},
 	{GroundIngressTimeouts, Undecided, UnknownAvailability,
@@ -239,7 +264,7 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return s.evidence.Capture.MetadataStore.IsAssumed }, causedByDoubts},
 	{GroundUnknownValues, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return len(s.evidence.Capture.UnknownValues) > 0 }, causedByDoubts},
-	// A failover would seal the segment by metadata that may be wrong.
+	// A failover would seal the segment according to metadata that may be wrong.
 	{GroundDisputedSequencer, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.Has(SequencerDisputed) }, causedBy(SequencerDisputed)},
 	{GroundNeededDeadNodes, Undecided, UnknownAvailability,
@@ -250,17 +275,21 @@ var stopCriteria = []criterion{
 	{GroundUnchecked, Undecided, MissingEvidence,
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
-	// This answer allows a permanent stop, so it has to follow every doubt.
+	// CannotRestart tells the operator that a permanent stop is safe, so this row must come after
+	// every row that answers Undecided.
 	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
 
-	// These two never come first. They apply where an earlier row shows that waiting gives no yes.
+	// The last two rows never decide the answer: whenever they give a reason, an earlier row has
+	// already shown that waiting cannot lead to Yes. They complete the list of reasons for
+	// Status.ExceptionFor, which may waive that earlier row.
 	{"", Wait, Recovering, func(s *proposedStop) bool { return !s.MustWait() }, (*proposedStop).transientReasons},
 	{GroundUnreadySpares, Wait, Recovering,
 		func(s *proposedStop) bool { return len(s.StopContext.AwaitedSpares) > 0 && !s.service().isServing() },
 		(*proposedStop).spareReasons},
 }
 
-// obstacles yields all reasons not to stop nodes whose failure causes loss, in order of precedence.
+// obstacles yields every reason against stopping some nodes, in order of precedence. The parameters
+// are those of Decide.
 func (st *Status) obstacles(loss sim.Loss, context StopContext) iter.Seq[Reason] {
 	s := &proposedStop{Status: st, StopContext: context, loss: loss, prohibitions: context.Prohibitions}
 	if len(s.prohibitions) == 0 {
@@ -295,7 +324,8 @@ func (c *criterion) find(s *proposedStop) []Reason {
 	return reasons
 }
 
-// isForbidden returns the test for a stated prohibition with the given obstacle.
+// isForbidden returns a test for whether the stop is subject to a prohibition with the given
+// obstacle. The test ignores prohibitions for which IsUnstated is true.
 func isForbidden(obstacle Obstacle) func(*proposedStop) bool {
 	matches := func(p Prohibition) bool { return p.Obstacle == obstacle && !p.IsUnstated }
 	return func(s *proposedStop) bool { return slices.ContainsFunc(s.prohibitions, matches) }
@@ -309,14 +339,15 @@ func (s *proposedStop) hasUnstatedProhibition() bool {
 	return slices.ContainsFunc(s.prohibitions, func(p Prohibition) bool { return p.IsUnstated })
 }
 
-// losesServiceToFault reports whether the stop causes an outage in a cluster that has or may have a
-// fault.
+// losesServiceToFault reports whether the stop is certain to cause an outage, and a fault may be to
+// blame: the service is not ServiceAvailable, or evidence for ClaimRestartable was lost.
 func (s *proposedStop) losesServiceToFault() bool {
 	mayHaveFault := s.service() != ServiceAvailable || s.LacksEvidence(ClaimRestartable)
 	return s.loss.IsCertain() && mayHaveFault
 }
 
-// causedWhere returns a value for criterion.reasons: one reason with the conditions that match.
+// causedWhere returns a function for criterion.reasons. That function returns one reason, whose
+// Causes are the conditions of the status with a kind for which match is true.
 func causedWhere(match func(Kind) bool) func(*proposedStop) []Reason {
 	return func(s *proposedStop) []Reason {
 		return []Reason{{Causes: lists.Filter(s.Conditions, func(c Condition) bool { return match(c.Kind) })}}
@@ -331,7 +362,8 @@ func causedByTopic(topic lint.Topic) func(*proposedStop) []Reason {
 	return causedWhere(func(kind Kind) bool { return kind.Topic() == topic })
 }
 
-// causedByDoubts is the value of criterion.reasons for an availability that is not known.
+// causedByDoubts returns one reason, whose Causes are the conditions that cast doubt on the
+// availability of the cluster. It is a function for criterion.reasons.
 func causedByDoubts(s *proposedStop) []Reason {
 	return causedWhere(func(kind Kind) bool {
 		return kind.Topic() == lint.TopicUnknown || kind == IngressHangs || kind == ExternalStoreAssumed
@@ -362,7 +394,8 @@ func (s *proposedStop) addressReasons() []Reason {
 	return []Reason{{Causes: []Condition{{Kind: LivenessUnknown, Nodes: s.AddressSharers}}}}
 }
 
-// evidenceReasons returns one reason. It has nodes only if no request has failed as a whole.
+// evidenceReasons returns the one reason for a stop that lacks evidence. Its Nodes are the nodes
+// whose rows are missing from query results. They are left empty if some request failed as a whole.
 func (s *proposedStop) evidenceReasons() []Reason {
 	reasons := causedBy(ClaimsUnknown)(s)
 	var silent []cluster.NodeID

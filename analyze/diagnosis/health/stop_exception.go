@@ -10,65 +10,72 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// The gate refuses every stop while data is at risk, but the repair may need restarts. This file
-// derives the exception for such a restart from the obstacles of the gate.
+// Status.Decide refuses every stop while data is at risk, but the repair itself may need restarts.
+// This file decides whether such a restart may go ahead as an exception. It starts from the same
+// reasons as Decide, and waives those that a repair has to accept.
 
-// An Exception is what stands in the way of restarting one node for a repair, and what that restart
-// costs.
+// An Exception is the result of Status.ExceptionFor: what still prevents the restart of one node
+// for a repair, and how much downtime the restart would cause.
 type Exception struct {
-	// Obstacles are the reasons that no waiver covers, each with only the nodes and the replicas
-	// that remain.
+	// Obstacles are the reasons that still prevent the restart. Nodes and replicas that a waiver
+	// covers have been removed from each reason.
 	Obstacles []Reason
-	// Stalled are the replicas on other nodes that are not ready, and show neither progress nor a
-	// reason for that. They may be downloading a snapshot, or be unable to read a segment until the
+	// Stalled are the replicas on other nodes that are not ready, make no visible progress, and report
+	// no reason for that. They may be downloading a snapshot, or be unable to read a segment until the
 	// cluster is repaired, so only a second capture shows whether waiting helps. They are sorted by
 	// partition.
 	Stalled []Replica
 	Price   Price
 }
 
-// A Price is the downtime of a restart that no wait is known to avoid.
+// A Price describes the downtime that the operator has to accept for a restart, because waiting is
+// not known to avoid it.
 type Price struct {
-	// Outage states whether the stop causes an outage although all replicas that remain can lead.
+	// Outage is whether the stop causes an outage even if every remaining replica is able to lead.
 	Outage sim.Tristate
-	// UnreadySpares are the stalled and the parked replicas of those partitions that the stopped
-	// node hosts, and that are not part of a certain outage. They are sorted by partition.
+	// UnreadySpares are the stalled or parked replicas that may be unable to take over from the
+	// stopped node. They belong to partitions that this node leads or replicates, apart from the
+	// partitions that are certain to stop anyway. They are sorted by partition.
 	UnreadySpares []Replica
 }
 
 // IsZero reports whether the restart is expected to cause no downtime.
 func (p Price) IsZero() bool { return p.Outage == sim.No && len(p.UnreadySpares) == 0 }
 
-// The grounds that only an exception has. The gate asks whether the cluster stays available, which
-// is not enough while copies are missing.
+// The grounds that Status.ExceptionFor checks in addition to stopCriteria. Those criteria ask
+// whether the cluster stays available, which is not enough while copies of records are missing.
 const (
-	// GroundNodesNotAlive holds even if the cluster can do without those nodes.
+	// GroundNodesNotAlive means that Status.NodesNotAlive is not empty. It applies even if the cluster
+	// would stay available without those nodes.
 	GroundNodesNotAlive Ground = "nodes-not-alive"
-	// GroundLaggards is about all replicas that do not keep up. Restate moves replicas while a node
-	// is down, so any of them may have to lead, as after a drain.
+	// GroundLaggards means that some replica on another node is not ready, in any partition. Restate
+	// moves replicas while a node is down, so any replica may have to lead, as after a Drain.
 	GroundLaggards Ground = "laggards"
 	// GroundNoLiveState means that the capture does not show the state of the nodes and the
 	// replicas.
 	GroundNoLiveState Ground = "no-live-state"
 )
 
-// A waiver is the part of a reason that a restart for a repair disregards.
+// A waiver specifies how much of a Reason is disregarded if the restart is part of a repair. A
+// reason that lists nodes or replicas no longer applies once all of them are waived.
 type waiver struct {
 	// all waives the whole reason.
 	all bool
-	// ownNode waives the node that is to restart.
+	// ownNode removes the node that is to restart from Reason.Nodes.
 	ownNode bool
-	// givenUp waives the nodes that are not dependable, and that the plan does not wait for.
+	// givenUp removes from Reason.Nodes each node that is not alive or may be in a crash loop,
+	// provided that the plan continues without it.
 	givenUp bool
-	// stuckReplicas waives the replicas of the node that is to restart, and those that do not
-	// advance. The latter become part of the price, and of Exception.Stalled unless they are
-	// parked.
+	// stuckReplicas removes from Reason.Replicas the replicas on the node that is to restart, and the
+	// other replicas that are not advancing. The latter are candidates for Price.UnreadySpares, and
+	// are listed in Exception.Stalled unless they are parked.
 	stuckReplicas bool
-	// outage is the least value of Price.Outage if the reason occurs.
+	// outage is the minimum to which Price.Outage is raised if the reason occurs, waived or not.
 	outage sim.Tristate
 }
 
-// waivers has all that a repair waives. A reason whose ground is missing here blocks the exception.
+// waivers maps each ground to what a restart for a repair may disregard. A reason whose ground is
+// not in the map always prevents the restart.
 var waivers = map[Ground]waiver{
 	GroundDataAtRisk: {all: true},
 
@@ -76,12 +83,14 @@ var waivers = map[Ground]waiver{
 	GroundPossibleDowntime: {all: true, outage: sim.Unknown},
 	GroundNeededDeadNodes:  {givenUp: true, outage: sim.Unknown},
 
-	// The node that is to restart must be alive too: its last restart may still be under way.
+	// ownNode is not set here, because the node that is to restart must be alive too: its previous
+	// restart may still be under way.
 	GroundNodesNotAlive:    {givenUp: true},
 	Ground(NodesStarting):  {givenUp: true},
 	Ground(NodesRestarted): {givenUp: true},
 	Ground(NodesDeadAtEnd): {givenUp: true},
-	// A node that awaits its repair, perhaps this very restart, may exit or be silent until then.
+	// A node that still awaits its repair, which may be this very restart, can keep exiting or fail to
+	// respond until then.
 	Ground(CrashLoop):  {ownNode: true, givenUp: true},
 	GroundLostEvidence: {ownNode: true, givenUp: true},
 
@@ -90,8 +99,12 @@ var waivers = map[Ground]waiver{
 	GroundLaggards:             {stuckReplicas: true},
 }
 
-// ExceptionFor decides on a restart of the node id that a repair needs. loss and context are the
-// arguments of Decide for that node. mayStayDown reports whether the plan goes on without a node.
+// ExceptionFor returns what would still prevent the given node from restarting as part of a repair,
+// and what the restart would cost. Unlike Decide, it disregards the reasons in the table waivers,
+// such as data at risk.
+//
+// loss and context are the arguments that Decide would get for this node. mayStayDown reports
+// whether the plan continues without a given node, instead of waiting for it.
 func (st *Status) ExceptionFor(
 	id cluster.NodeID, loss sim.Loss, context StopContext, mayStayDown func(cluster.NodeID) bool,
 ) Exception {
@@ -101,8 +114,8 @@ func (st *Status) ExceptionFor(
 	return st.waive(reasons, id, loss, isGivenUp)
 }
 
-// reasonsBeyondCriteria returns the reasons against a restart of the node id that no row of
-// stopCriteria has.
+// reasonsBeyondCriteria returns the reasons against restarting the given node for a repair that
+// stopCriteria does not check: GroundNodesNotAlive, GroundLaggards and GroundNoLiveState.
 func (st *Status) reasonsBeyondCriteria(id cluster.NodeID) (reasons []Reason) {
 	if nodes := st.NodesNotAlive(); len(nodes) > 0 {
 		reasons = append(reasons, Reason{Ground: GroundNodesNotAlive, Answer: Wait, Obstacle: Recovering, Nodes: nodes})
@@ -117,7 +130,9 @@ func (st *Status) reasonsBeyondCriteria(id cluster.NodeID) (reasons []Reason) {
 	return reasons
 }
 
-// waive applies the table waivers to the reasons against a stop of the node id, which causes loss.
+// waive applies the table waivers to the reasons against stopping the given node, and returns the
+// reasons that remain, with the price of the stop. loss is the simulated effect of the stop.
+// isGivenUp selects the nodes for waiver.givenUp.
 func (st *Status) waive(
 	reasons []Reason, id cluster.NodeID, loss sim.Loss, isGivenUp func(cluster.NodeID) bool,
 ) (exception Exception) {
@@ -160,11 +175,12 @@ func sortAndCompactReplicas(replicas []Replica) []Replica {
 	return slices.Compact(replicas)
 }
 
-// isParked reports whether replica has given up, and reports why.
+// isParked reports whether the partition processor of replica has given up, which its status shows
+// by a BrokenReason.
 func (st *Status) isParked(replica Replica) bool { return st.ProcessorOf(replica).BrokenReason != "" }
 
-// isAdvancing reports whether replica is not parked, and applied records during the capture or is
-// on a node that has only just started.
+// isAdvancing reports whether replica can be expected to become ready by itself: it is not parked,
+// and either it applied records during the capture or its node has only just started.
 func (st *Status) isAdvancing(replica Replica) bool {
 	hasAdvanced := st.evidence.Capture.HasAdvanced(replica.Partition, replica.Node)
 	return !st.isParked(replica) && (hasAdvanced || st.evidence.HasJustStarted(replica.Node))

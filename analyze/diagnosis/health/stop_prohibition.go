@@ -10,37 +10,40 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Prohibition is a reason why nodes must not restart, even if the operator accepts downtime.
-// Everything else that a report forbids comes from planner.Safeguards.
+// A Prohibition is a reason why nodes must not restart, even if the operator accepts downtime. A
+// report's warnings against all other operations come from planner.Safeguards.
 type Prohibition struct {
 	// Obstacle is UnsafeStart, StoreDefect or RestartForbidden.
 	Obstacle Obstacle
-	// Condition is the kind of the condition that forbids the restart. It is empty if the warning of
-	// the first of Repairs does.
+	// Condition is the kind of the condition that forbids the restart. It is empty if the prohibition
+	// comes instead from the warning that is attached to the first action in Repairs.
 	Condition Kind
-	// Nodes must not restart. An empty list means all nodes.
+	// Nodes are the nodes that must not restart. An empty list means all nodes.
 	Nodes []cluster.NodeID
 	// SparesUnresponsive is true if the prohibition does not concern the nodes that are already down.
 	SparesUnresponsive bool
-	// IsUnstated is true if the fault is unconfirmed or transient, or concerns only the node that
-	// has it. A gate refuses the restart, but the verdict leaves the warning to the step.
+	// IsUnstated is true if the verdict does not mention the prohibition, because the fault is
+	// unconfirmed or transient, or concerns only the faulty node. A gate still refuses the restart,
+	// but the warning is printed only with the repair step.
 	IsUnstated bool
 	// Text is the sentence for the verdict. It is nil if IsUnstated is true.
 	Text message.Message
-	// Repairs are the actions that end the prohibition, or that state that no repair is known, in
-	// the order in which they are done. The list is empty if no action ends the prohibition.
+	// Repairs are the actions that lift the prohibition, in the order in which the operator takes
+	// them. An action may also just state that no repair is known. The list is empty if no action
+	// lifts the prohibition.
 	Repairs actions.List
 }
 
 // ConcernsAllNodes reports whether p forbids the restart of every node, running or not.
 func (p Prohibition) ConcernsAllNodes() bool { return len(p.Nodes) == 0 && !p.SparesUnresponsive }
 
-// Prohibitions is a list in which the worst prohibition comes first, and unstated ones come last.
-// planner.FindProhibitions returns the complete list for a capture.
+// Prohibitions is a list of prohibitions, with the most severe first and the unstated ones last
+// (see Prohibition.IsUnstated). planner.FindProhibitions returns the complete list for a capture.
 type Prohibitions []Prohibition
 
-// Prohibitions returns those that the status shows without any rule or remedy. The one for a
-// defective store lacks its Repairs, which planner.FindProhibitions adds.
+// Prohibitions returns the prohibitions that follow from the status alone: an unsafe start, a log
+// that depends on its sequencer, and a defective metadata store. planner.FindProhibitions adds
+// those that follow from rules and remedies, and the Repairs for a defective store.
 func (st *Status) Prohibitions() (list Prohibitions) {
 	add := func(obstacle Obstacle, kind Kind, repairs ...actions.Action) {
 		text := st.Find(kind).Text
@@ -49,7 +52,8 @@ func (st *Status) Prohibitions() (list Prohibitions) {
 	if st.Has(StartUnsafe) {
 		add(UnsafeStart, StartUnsafe)
 	}
-	// Such a log also needs the members whose writes show its sequencer at work, so no node is exempt.
+	// The sequencer is known to work only as long as the members accept its writes. So the prohibition
+	// applies to all nodes, and not only to the sequencer's.
 	if logs := st.CoveredLogs(); len(logs) > 0 {
 		add(UnsafeStart, SequencerNeeded, actions.MoveLogWrites.For(message.Logs(logs...)))
 	}
@@ -59,15 +63,17 @@ func (st *Status) Prohibitions() (list Prohibitions) {
 	return list
 }
 
-// Against returns the prohibitions that concern one of the nodes ids. No ids means any node.
+// Against returns the prohibitions that concern at least one of the given nodes, including those
+// that list no nodes. Without ids, it returns all prohibitions.
 func (list Prohibitions) Against(ids ...cluster.NodeID) Prohibitions {
 	return lists.Filter(list, func(p Prohibition) bool {
 		return len(ids) == 0 || len(p.Nodes) == 0 || lists.Overlap(p.Nodes, ids)
 	})
 }
 
-// WithExceptionsFor returns a copy of list in which the prohibition for SequencerNeeded names the nodes
-// of those steps that are exempt from it. Only its Text changes, so a gate still refuses these nodes.
+// WithExceptionsFor returns a copy of list in which the Text of the SequencerNeeded prohibition
+// mentions its exceptions: the nodes of the given steps for which IsExemptFromStopBan is true. Only
+// the text changes, so a gate still refuses to stop these nodes.
 func (list Prohibitions) WithExceptionsFor(steps []actions.Step) Prohibitions {
 	var exempt []cluster.NodeID
 	for _, step := range steps {
@@ -84,7 +90,7 @@ func (list Prohibitions) WithExceptionsFor(steps []actions.Step) Prohibitions {
 	})
 }
 
-// Stated returns the prohibitions that the verdict states.
+// Stated returns the prohibitions that the verdict mentions: those for which IsUnstated is false.
 func (list Prohibitions) Stated() Prohibitions {
 	return lists.Filter(list, func(p Prohibition) bool { return !p.IsUnstated })
 }
@@ -97,17 +103,18 @@ func (list Prohibitions) Worst() Obstacle {
 	return list[0].Obstacle
 }
 
-// Has reports whether a condition of the given kind is one of the prohibitions.
+// Has reports whether the list contains a prohibition that is due to a condition of the given kind.
 func (list Prohibitions) Has(kind Kind) bool {
 	return kind != "" && slices.ContainsFunc(list, func(p Prohibition) bool { return p.Condition == kind })
 }
 
-// OutlastMove reports whether a stated prohibition remains after the logs have got new segments.
+// OutlastMove reports whether a stated prohibition would remain after the logs have been moved to
+// new segments. Such a move lifts only the prohibition for SequencerNeeded.
 func (list Prohibitions) OutlastMove() bool {
 	return slices.ContainsFunc(list.Stated(), func(p Prohibition) bool { return p.Condition != SequencerNeeded })
 }
 
-// Repairs returns the actions that end the prohibitions, as far as they have one.
+// Repairs returns the Repairs of all prohibitions, concatenated in the order of the list.
 func (list Prohibitions) Repairs() (repairs actions.List) {
 	for i := range list {
 		repairs = append(repairs, list[i].Repairs...)
@@ -115,8 +122,9 @@ func (list Prohibitions) Repairs() (repairs actions.List) {
 	return repairs
 }
 
-// String returns the sentences for a verdict, or "". They end with the first one that makes the
-// others needless, because it concerns all nodes and does not end with a new segment.
+// String joins the distinct sentences of the stated prohibitions, for the verdict. It returns "" if
+// there are none. It stops after the first prohibition that concerns all nodes, which makes the
+// rest redundant. The one for SequencerNeeded is an exception, because new segments lift it.
 func (list Prohibitions) String() string {
 	var sentences []message.Message
 	for _, p := range list.Stated() {

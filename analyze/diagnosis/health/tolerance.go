@@ -22,14 +22,14 @@ const (
 	// ToleratesNone means that the capture shows an outage, data at risk, a forbidden restart, or
 	// a node, zone or region whose failure causes an outage or leaves needed records unreadable.
 	ToleratesNone FaultTolerance = "none"
-	// TolerancePending means that the cluster is available, but is still recovering from a restart
-	// or has the condition SparesBehind. A later capture may have another answer.
+	// TolerancePending means that the cluster is available, but is still recovering from a restart or
+	// has spares that are behind (see SparesBehind). A later capture may give another result.
 	TolerancePending FaultTolerance = "pending"
 	ToleranceUnknown FaultTolerance = "unknown"
 )
 
-// ObservedFaultTolerance is like FaultTolerance, but is unknown where that only assumes that the
-// nodes are up.
+// ObservedFaultTolerance returns st.FaultTolerance, except that ToleratesAnyNode becomes
+// ToleranceUnknown unless the capture observed that the nodes are up.
 func (st *Status) ObservedFaultTolerance() FaultTolerance {
 	if st.FaultTolerance == ToleratesAnyNode && st.Basis != Observed {
 		return ToleranceUnknown
@@ -37,9 +37,10 @@ func (st *Status) ObservedFaultTolerance() FaultTolerance {
 	return st.FaultTolerance
 }
 
-// WithRestartForbidden returns the status of the same cluster if a rule forbids the restart of a
-// running node. Such a cluster is not fault-tolerant, because that node may not return from a failure.
-// The receiver is not modified, and is returned unless its SettledTolerance is ToleratesAnyNode.
+// WithRestartForbidden returns a copy of the status whose fault tolerance is ToleratesNone. The
+// caller uses it if a rule forbids the restart of a running node, because that node may not return
+// from a failure. If SettledTolerance is not ToleratesAnyNode, it returns st itself. It never
+// modifies st.
 func (st *Status) WithRestartForbidden() *Status {
 	if st.SettledTolerance != ToleratesAnyNode {
 		return st
@@ -52,9 +53,10 @@ func (st *Status) WithRestartForbidden() *Status {
 	return &lowered
 }
 
-// faultTolerance decides Status.SettledTolerance. In a tolerant cluster, each node may stop. Unlike
-// a restart, a failure can be permanent and can hit a whole zone, so all needed records must also
-// stay readable, and the cluster must survive at the scope of its replication.
+// faultTolerance returns the value for Status.SettledTolerance. A cluster is fault-tolerant only if
+// Decide allows each single node to stop. Unlike a restart, a failure can be permanent and can hit
+// a whole zone. So all needed records must also stay readable, and the cluster must survive the
+// loss of a zone or region if its replication spreads copies over those.
 func (a *assessor) faultTolerance() FaultTolerance {
 	status := a.status
 	answers := a.answersForStoppingEachNode()
@@ -79,8 +81,9 @@ func (a *assessor) faultTolerance() FaultTolerance {
 	return toleranceByAnswer[min(readable, survives)]
 }
 
-// presentTolerance decides Status.FaultTolerance. As in the gates, a spare that is behind takes
-// precedence over a lack of redundancy, which Status.SettledTolerance still shows.
+// presentTolerance returns the value for Status.FaultTolerance: TolerancePending if a spare is
+// behind, and SettledTolerance otherwise. As in the gates, a spare that is behind takes precedence
+// over a lack of redundancy, which remains visible in SettledTolerance.
 func (st *Status) presentTolerance() FaultTolerance {
 	if st.Has(SparesBehind) {
 		return TolerancePending
@@ -208,7 +211,8 @@ func (a *assessor) addScope() {
 	status.addAllAvailable()
 }
 
-// addAllAvailable adds that condition if no other one has a sentence.
+// addAllAvailable adds the condition AllAvailable if the headline would otherwise be empty, unless
+// the nodes are only assumed to be up.
 func (st *Status) addAllAvailable() {
 	if st.Basis != MetadataOnly && !slices.ContainsFunc(st.Conditions, st.hasSentence) {
 		st.add(Condition{Kind: AllAvailable})

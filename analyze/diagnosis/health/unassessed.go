@@ -76,7 +76,8 @@ func (st *Status) addCaptureFailure(capture *evidence.Capture, reason evidence.F
 	if record := capture.Record; record != nil && len(record.Addresses) > 0 {
 		condition.Name = wording.JoinOr(record.Addresses)
 	}
-	// One address may be mistyped, or lead to the only node that hangs or is being restarted.
+	// Silence at a single address does not prove an outage. The address may be mistyped, or may lead
+	// to the only node that hangs or is being restarted.
 	askedSeveral := capture.Record != nil && len(capture.Record.Addresses) > 1
 	if saysNothing || isSilence(reason) && !askedSeveral {
 		condition.Kind = NothingCaptured
@@ -106,9 +107,9 @@ func (st *Status) addControlPlaneOutage(capture *evidence.Capture) {
 	st.addIfAny(Condition{Kind: NodesDown, Cause: causeOffline, Nodes: st.PossiblyRunning})
 }
 
-// SummarizeNodeTable describes a cluster from nothing but the table of nodes that restatectl
-// printed, with advice if nodes are offline. It returns "" if the table allows no conclusion.
-// observations must be sorted by target.
+// SummarizeNodeTable returns a summary for input that contains only the table of nodes that
+// restatectl printed. The summary states which nodes responded or are offline, and what to do about
+// offline nodes. It is "" if the table allows no conclusion. observations must be sorted by target.
 func SummarizeNodeTable(observations evidence.Observations) string {
 	const prefix = "restatectl reports that "
 	targets := func(match func(*evidence.Observation) bool) (ids []cluster.NodeID) {
