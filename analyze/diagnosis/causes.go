@@ -47,8 +47,9 @@ func collectExplanations(rules []*lint.Rule) (shared []sharedExplanation) {
 	return shared
 }
 
-// Causes returns the causes of findings, from the explanations that rules declare. Each finding
-// must come from one of the rules.
+// Causes maps each of the given findings to the findings that cause it, according to the
+// explanations that the rules declare in lint.Rule.Explains. Each finding must come from one of the
+// given rules.
 func (m model) Causes(rules []*lint.Rule, findings []*lint.Finding) analyze.CauseMap {
 	linked := make(analyze.CauseMap)
 	if m.Evidence().Capture.Nodes == nil || len(findings) < 2 {
@@ -98,8 +99,10 @@ func linkByKey(m analyze.CauseMap, scenarios sim.Scenarios, link lint.Link, caus
 	}
 }
 
-// explainsNothing reports whether f cannot be the cause of a problem. A suspicion would take on the
-// severity of its effects. No node reads segments below the trim point, so their members do no harm.
+// explainsNothing reports whether f must not be treated as the cause of other findings. That is so
+// if f is only suspected, because it would take on the severity of its effects. It is also so if f
+// is about a member whose segments are all below the trim point, because no node reads those
+// segments.
 func explainsNothing(f *lint.Finding) bool {
 	return f.Fault.IsSuspected || f.AwaitsTrim()
 }
@@ -151,8 +154,9 @@ func positionKeys(finding *lint.Finding) (keys []any) {
 	return append(keys, text.Position{File: finding.Pos.File, Pointer: finding.Pos.Pointer})
 }
 
-// nodeKeys returns the node that finding is about, or else its missing nodes and the members of its
-// affected segments.
+// nodeKeys returns the node ids by which lint.SameNode matches finding. If the subject of the
+// finding is a node, that is the only key. Otherwise the keys are its MissingNodes and the members
+// of the segments that it affects.
 func nodeKeys(logs *snapshots.Logs, finding *lint.Finding) (keys []any) {
 	if id := finding.Subject.Node; id != nil {
 		return []any{*id}
@@ -224,10 +228,13 @@ func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
 	return slices.Sorted(maps.Keys(members))
 }
 
-// linkByRepair adds to each effect the causes whose simulated repair resolves that effect. A cause
-// is recorded if its repair alone is sufficient, or if the repair of all other causes is
-// insufficient. If no cause meets either test, all are recorded: for example, when any two of four
-// dead servers must return. Absent members of nodesets are left out if the other causes suffice.
+// linkByRepair records in m, for each effect, the causes whose simulated repair resolves that
+// effect. A cause is recorded if its repair alone is sufficient, or if the repair of all other
+// causes is insufficient.
+//
+// If no cause meets either test, for example when any two of four dead servers must return, all
+// causes are recorded. In that case, the findings about absent nodeset members are left out if
+// repairing the other causes is enough.
 func linkByRepair(m analyze.CauseMap, scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
 	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
 	var onlyRepaired, othersRepaired []sim.Scenarios

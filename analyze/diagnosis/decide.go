@@ -23,8 +23,10 @@ type Criteria struct {
 	RequireFaultTolerance bool
 }
 
-// Decide sets r.Criteria, and r.Outcome from the findings and the health of the cluster. It is the
-// last step of Checker.DiagnoseAndDecide, so only a result that is built or edited by hand needs it.
+// Decide determines whether the findings and the health of the cluster meet the given criteria, and
+// sets r.Outcome and r.Criteria. If a required complete check was not possible, it may also replace
+// r.Verdict. Checker.DiagnoseAndDecide already calls Decide, so only a result that was built or
+// edited by hand needs another call.
 func (r *Result) Decide(criteria Criteria) {
 	r.Criteria = criteria.Criteria
 	parts := []outcome.Outcome{r.FindingsOutcome(r.Criteria), r.healthOutcome()}
@@ -83,9 +85,9 @@ func (r *Result) healthOutcome() outcome.Outcome {
 	return outcome.Pass()
 }
 
-// asksAboutHealth reports whether unknown health may hide a finding of the selected rules, which
-// had the given results: a rule reports faults of the cluster, or needs the diagnosis and lacked
-// evidence.
+// asksAboutHealth reports whether the selected rules could miss a finding if the health of the
+// cluster is unknown. That is so if one of them reports faults of the cluster (see Checks.OnFault),
+// or uses the diagnosis and lacked evidence. results are the results of these rules.
 func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 	for _, result := range results {
 		checks, needsDiagnosis := analyze.FindRule(selected, result.Rule).WithModel.(Checks)
@@ -111,9 +113,9 @@ func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	return failed
 }
 
-// describeMissingRedundancy returns ". " and a sentence without a final period on the failure that
-// the cluster would not survive. It returns "" unless the verdict omits that, as it does for an
-// export.
+// describeMissingRedundancy returns a suffix for the reason of a failed outcome, which states the
+// failure that the cluster would not survive: ". Losing N1 would cause an outage", for example. It
+// returns "" unless the verdict omits that sentence, as it does for an export.
 func (r *Result) describeMissingRedundancy() string {
 	kinds := []health.Kind{health.CriticalNodes, health.SingleNode, health.CriticalDomain, health.SoleCopies}
 	for _, c := range r.Health.Conditions {

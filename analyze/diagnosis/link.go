@@ -13,7 +13,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file decides which problems each step of a plan repairs. It changes no step's action or place.
+// This file decides which problems each step of a plan repairs. It changes neither the actions nor
+// the order of the steps.
 
 func problemID(problem *analyze.Problem) actions.ProblemID {
 	return actions.ProblemID(problem.Causes[0].Fingerprint)
@@ -23,7 +24,9 @@ func conditionID(condition *health.Condition) actions.ProblemID {
 	return actions.ProblemID(condition.Kind)
 }
 
-// link returns the Steps and the LaterSteps of plan, each with its Problems and its Goal.
+// link returns plan.Steps and plan.LaterSteps with two more fields filled in: Problems, the
+// problems that the step repairs, and Goal. It also completes the Steps of the findings (see
+// completeSteps).
 func (index *goalIndex) link(plan *planner.Plan) (first, later []actions.Step) {
 	steps, origins := slices.Concat(plan.Steps, plan.LaterSteps), plan.Origins
 	if len(steps) == 0 {
@@ -45,7 +48,8 @@ func (index *goalIndex) link(plan *planner.Plan) (first, later []actions.Step) {
 	return first, later
 }
 
-// problemsByGoal returns the problems on whose behalf each goal was planned.
+// problemsByGoal returns, for each index of index.goals, the problems that this goal is meant to
+// resolve.
 func (index *goalIndex) problemsByGoal() [][]*analyze.Problem {
 	owners := make([][]*analyze.Problem, len(index.goals))
 	for i, goal := range index.goals {
@@ -63,8 +67,10 @@ func (index *goalIndex) problemsByGoal() [][]*analyze.Problem {
 	return owners
 }
 
-// problemsBehind returns the problems that report a condition or, if none does, those of which it
-// is a consequence. It returns nil for a condition that stands alone, such as a failed request.
+// problemsBehind returns the problems that are responsible for a condition. These are the problems
+// with a finding that reports the condition. If there are none and the condition is a consequence
+// of some fault, they are the errors and warnings about its nodes or, failing that, about an
+// outage. The result is empty for a condition that stands alone, such as a failed request.
 func (r *Result) problemsBehind(condition *health.Condition) []*analyze.Problem {
 	reporting := problemsWith(r.Problems, func(f *lint.Finding) bool {
 		return r.FaultOf(f) == condition || reportsMemberOf(f, condition)
@@ -79,8 +85,9 @@ func (r *Result) problemsBehind(condition *health.Condition) []*analyze.Problem 
 	return lists.Filter(serious, func(p *analyze.Problem) bool { return p.Outage })
 }
 
-// problemsOfStep returns the problems that step repairs, in ascending order. owners is the result
-// of problemsByGoal.
+// problemsOfStep returns the ids of the problems that step repairs, in ascending order. If the
+// goals of the step belong to no problem, it returns the ids of their conditions instead. owners is
+// the result of problemsByGoal.
 func (index *goalIndex) problemsOfStep(
 	step actions.Step, origin *planner.StepOrigin, owners [][]*analyze.Problem,
 ) []actions.ProblemID {
@@ -96,8 +103,9 @@ func (index *goalIndex) problemsOfStep(
 		return lists.SortedUnion(conditions)
 	}
 	isOwner := func(p *analyze.Problem) bool { return slices.Contains(problems, p) }
-	problems = lists.Filter(index.result.Problems, isOwner) // each once
-	// One condition can span several problems, and an old disk is brought back for all goals.
+	problems = lists.Filter(index.result.Problems, isOwner) // removes duplicates
+	// The list can be too broad: one condition can span several problems, and a step that brings back
+	// an old disk serves all goals. Each test below narrows the list, unless nothing would remain.
 	prefer := func(closer []*analyze.Problem) {
 		if len(closer) > 0 {
 			problems = closer
@@ -110,8 +118,9 @@ func (index *goalIndex) problemsOfStep(
 	return lists.SortedUnion(lists.Map(problems, problemID))
 }
 
-// linkUnexplainedOutages adds each outage that has no known cause, and no step of its own, to the
-// steps that repair a fault: any of them may end it.
+// linkUnexplainedOutages finds the outages that have no known cause and no steps of their own. It
+// adds each to the Problems of every step that repairs a fault, because any of these steps may end
+// the outage.
 func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*planner.StepOrigin) {
 	isForFault := func(goal int) bool {
 		fault := index.goals[goal].Fault
@@ -131,15 +140,16 @@ func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*
 	}
 }
 
-// completeSteps gives the findings of problem those of its steps that were planned for a condition,
-// and that none of them has yet.
+// completeSteps makes sure that the findings of problem list every step of plan that repairs it. A
+// step that was planned for a condition may be listed by none of them, and is then added to the
+// Steps of each finding.
 func completeSteps(problem *analyze.Problem, plan []actions.Step) {
 	findings := problem.Findings()
 	for _, step := range stepsFor(plan, problemID(problem)) {
 		if anyLists(findings, step) {
 			continue
 		}
-		afterPlan := len(plan) + 1 // the place of the steps without a number
+		afterPlan := len(plan) + 1 // sorts unnumbered steps last
 		for _, f := range findings {
 			f.Steps = append(slices.Clip(f.Steps), step)
 			slices.SortStableFunc(f.Steps, func(a, b actions.Step) int {
@@ -149,7 +159,8 @@ func completeSteps(problem *analyze.Problem, plan []actions.Step) {
 	}
 }
 
-// anyLists reports whether one of findings has the numbered step.
+// anyLists reports whether one of the given findings lists, in its Steps, a step with the same
+// number as step.
 func anyLists(findings []*lint.Finding, step actions.Step) bool {
 	return slices.ContainsFunc(findings, func(f *lint.Finding) bool {
 		return slices.ContainsFunc(f.Steps, func(listed actions.Step) bool { return listed.Number == step.Number })
@@ -158,12 +169,13 @@ func anyLists(findings []*lint.Finding, step actions.Step) bool {
 
 func isSerious(problem *analyze.Problem) bool { return problem.Severity >= lint.Warning }
 
-// stepsFor returns those of steps that name the problem id.
+// stepsFor returns the steps whose Problems contain id.
 func stepsFor(steps []actions.Step, id actions.ProblemID) []actions.Step {
 	return lists.Filter(steps, func(step actions.Step) bool { return slices.Contains(step.Problems, id) })
 }
 
-// problemsAbout returns those of problems that have a finding about one of nodes itself.
+// problemsAbout returns the problems that contain a finding whose subject is one of the given
+// nodes. A finding about a replica on such a node does not count.
 func problemsAbout(problems []*analyze.Problem, nodes []cluster.NodeID) []*analyze.Problem {
 	sorted := NodeList(lists.SortedUnion(nodes))
 	return problemsWith(problems, func(f *lint.Finding) bool {

@@ -15,12 +15,14 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// An Outline joins the problems of a result with its plan. Text, Markdown, HTML and JSON all print
-// it, so a problem has the same letter in each, whatever their options.
+// An Outline arranges the problems of a Result for printing, and links them to the steps of its
+// plan. The text, Markdown, HTML and JSON reports all use it, so a problem has the same letter in
+// each format, whatever the options.
 type Outline struct {
-	// Damage are the problems that repeat the damage of an export. They have no letter.
+	// Damage are the problems that only repeat a mistake in an exported file. They get no letter.
 	Damage []Entry
-	// Main are the problems that precede the plan: all other errors, and all that the plan deals with.
+	// Main are the problems that are printed before the plan: all other errors, every problem that a
+	// numbered step repairs, and the warnings that cannot wait.
 	Main []Entry
 	// Minor are the problems that can wait. They have no letter, and no numbered step repairs them.
 	Minor []Entry
@@ -34,25 +36,28 @@ type Entry struct {
 	// Letter is "A", "B" and so on if the outline has several main problems, and otherwise "".
 	Letter string
 	Title  string
-	// Problem is nil for a Condition that has steps, although no finding reports it.
+	// Problem is nil if the entry stands for a condition of the cluster that no finding reports, but
+	// for which the plan contains steps. Condition is set only in that case.
 	Problem   *analyze.Problem
 	Condition health.Kind
-	// Steps are the numbered steps that name the problem.
+	// Steps are the numbered steps of the plan that repair the problem.
 	Steps []actions.Step
 	// Remains lists the branches that leave a main problem unrepaired.
 	Remains []Remainder
 }
 
-// HasOwnFix reports whether the entry is one of several main problems, and has all its steps outside
-// the plan.
+// HasOwnFix reports whether e is one of several main problems, and is repaired only by steps that
+// are printed with the problem instead of in the numbered plan.
 func (e Entry) HasOwnFix() bool { return e.Letter != "" && len(e.Steps)+len(e.Remains) == 0 }
 
-// A Remainder says why a problem has no repair in one branch of a plan.
+// A Remainder states why one branch of a plan, or a plan without branches, leaves a problem
+// unrepaired.
 type Remainder struct {
-	// Branch is empty if the plan has no fork.
+	// Branch is the branch that leaves the problem unrepaired. It is empty if the plan has no
+	// branches.
 	Branch actions.Branch `json:"branch,omitempty"`
 	Reason RemainReason   `json:"reason"`
-	// isStated is true if a step says so.
+	// isStated is true if a step of the plan already tells the operator that the problem remains.
 	isStated bool
 }
 
@@ -65,7 +70,8 @@ const (
 	NoRepairKnown     RemainReason = "no-known-repair"
 )
 
-// NewOutline returns the outline of r, which shares its problems and steps.
+// NewOutline sorts the problems of r into an Outline, and assigns their letters. The outline shares
+// its problems and steps with r.
 func NewOutline(r *Result) *Outline {
 	o := &Outline{steps: r.Steps, laterSteps: r.LaterSteps}
 	plan := slices.Concat(r.Steps, r.LaterSteps)
@@ -93,23 +99,26 @@ func NewOutline(r *Result) *Outline {
 	return o
 }
 
-// isHousekeeping reports whether problem is only a warning whose root cause is never urgent. Rules
-// mark such advice with a negative priority.
+// isHousekeeping reports whether problem is a warning whose root cause is never urgent. Rules mark
+// such advice with a negative priority.
 func (r *Result) isHousekeeping(problem *analyze.Problem) bool {
 	return problem.Severity == lint.Warning && r.UrgencyOf(problem.Causes[0]).Priority < 0
 }
 
-// canWait reports whether a problem that no numbered step repairs must not compete with the plan.
+// canWait reports whether a problem without numbered steps should be listed after the plan, so that
+// it does not distract from more urgent work. That is so if isHousekeeping is true. If there is a
+// plan, it is also so for a warning that has its own fix, unless that warning is the worst problem.
 func (r *Result) canWait(problem *analyze.Problem) bool {
 	isBesidePlan := problem.Severity == lint.Warning && len(r.Steps) > 0 && hasOwnSteps(problem)
-	isWorst := problem == r.Problems[0] // which the verdict names
+	isWorst := problem == r.Problems[0] // the verdict mentions this problem
 	return (isBesidePlan && !isWorst) || r.isHousekeeping(problem)
 }
 
 // hasOwnSteps reports whether problem has steps outside the plan, which are printed with it.
 func hasOwnSteps(problem *analyze.Problem) bool { return len(report.OwnSteps(problem)) > 0 }
 
-// addConditions adds a main problem for each kind of condition that a step of plan names.
+// addConditions appends an entry to o.Main for each kind of condition that a step of plan lists in
+// its Problems. Steps do that for a condition that no finding reports.
 func (o *Outline) addConditions(status *health.Status, plan []actions.Step) {
 	for _, same := range lists.GroupBy(status.Conditions, func(c health.Condition) health.Kind { return c.Kind }) {
 		id := conditionID(&same[0])
@@ -120,7 +129,8 @@ func (o *Outline) addConditions(status *health.Status, plan []actions.Step) {
 	}
 }
 
-// remainders returns the value of e.Remains.
+// remainders returns the branches of plan that leave the problem e unrepaired, each with the
+// reason. It returns nil if the problem has its own steps outside the plan.
 func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
 	if e.Problem != nil && hasOwnSteps(e.Problem) {
 		return nil
@@ -145,8 +155,9 @@ func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
 	return remains
 }
 
-// Plans returns the plan, and the steps that can wait because only warnings need them. If there are
-// no other steps, those are the plan. Either result may be empty.
+// Plans returns the steps in printable form, as two plans: now is urgent, and later can wait
+// because it resolves only warnings. If there are no urgent steps, the others are returned as now.
+// Either result may be empty.
 func (o *Outline) Plans() (now, later page.Plan) {
 	now, later = page.NewPlan(o.steps, o.goalOf), page.NewPlan(o.laterSteps, o.goalOf)
 	if len(now) == 0 {
@@ -165,7 +176,8 @@ func (o *Outline) Plans() (now, later page.Plan) {
 	return now, later
 }
 
-// goalOf returns the goal that steps share, with the letters of their problems.
+// goalOf returns the heading for steps that share a goal: that goal, followed in parentheses by the
+// letters of the problems that the steps repair.
 func (o *Outline) goalOf(steps []actions.Step) string {
 	var letters []string
 	for _, entry := range o.Main {
@@ -176,7 +188,9 @@ func (o *Outline) goalOf(steps []actions.Step) string {
 	return steps[0].Goal + wording.Parenthesize(strings.Join(letters, ", "))
 }
 
-// describeRemains returns sentences that name the problems which no step of branch mentions, or "".
+// describeRemains returns sentences about the problems that the given branch leaves unrepaired,
+// such as "B is left for the next report." It omits the problems for which a step already states
+// that, and returns "" if none are left.
 func (o *Outline) describeRemains(branch actions.Branch) string {
 	letters := make(map[RemainReason][]string)
 	for _, entry := range o.Main {
@@ -192,7 +206,8 @@ func (o *Outline) describeRemains(branch actions.Branch) string {
 		wording.If(len(unknown) > 0, "No repair is known for "+wording.JoinAnd(unknown)+"."))
 }
 
-// describeOwnFixes returns a sentence that names the problems with Entry.HasOwnFix, or "".
+// describeOwnFixes returns a sentence such as "B has its own fix above, apart from these steps.",
+// for the problems for which Entry.HasOwnFix is true. It returns "" if there are none.
 func (o *Outline) describeOwnFixes() string {
 	letters := lists.Map(lists.Filter(o.Main, Entry.HasOwnFix), func(e Entry) string { return e.Letter })
 	return wording.If(len(letters) > 0,

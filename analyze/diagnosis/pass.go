@@ -20,8 +20,8 @@ type Pass struct {
 	Health *health.Status
 }
 
-// Checks is the value of lint.Rule.WithModel for a rule that needs the diagnosis. It needs OnFault or
-// Run.
+// Checks holds the functions of a rule that needs the diagnosis. The rule stores it in
+// lint.Rule.WithModel. At least one of OnFault and Run must be set.
 type Checks struct {
 	// OnFault has a function for each kind of fault that the rule reports. The function is called
 	// for each such fault, even if a required document is missing, and adds the evidence.
@@ -91,8 +91,9 @@ func (r *Result) FaultOf(f *lint.Finding) *health.Condition {
 	return &r.Health.Conditions[f.Fault.Index]
 }
 
-// MayTrim reports whether no precondition of a trim of all logs is known to fail. Advice that leads
-// to automatic trims must ask this, because the planner does not see them.
+// MayTrim reports whether all logs may be trimmed, in the sense that no precondition of a trim is
+// known to fail. A rule must check this before it advises a setting that enables automatic
+// trimming, because the planner does not guard such trims.
 func (pass *Pass) MayTrim() bool {
 	return planner.ObjectionTo(pass.Health, actions.Action{Kind: actions.TrimLogs}) == nil
 }

@@ -31,7 +31,9 @@ func (list *GoalList) Add(goal remedies.Goal, resolved ...*lint.Finding) {
 	list.goals = append(list.goals, goal)
 }
 
-// Plan plans the goals for the checked cluster, and sets the Steps of each finding to its part.
+// Plan returns one plan for all goals in the list, which respects the health and the prohibitions
+// of checked. It also sets the Steps of each finding that was passed to Add to the steps that
+// resolve that finding.
 func (list *GoalList) Plan(checked *Result) *planner.Plan {
 	return list.planUnder(checked.Prohibitions, checked.Health)
 }
@@ -42,8 +44,9 @@ func (list *GoalList) planUnder(prohibitions health.Prohibitions, status *health
 	return plan
 }
 
-// EndLike returns whole, the result of Plan, or its part up to the next capture if the plan of checked
-// ends early too. It then shortens the Steps of each finding to match.
+// EndLike shortens the plan whole, a result of Plan, if the plan of checked was shortened too. It
+// then returns the steps up to the next capture, and shortens the Steps of each finding to match.
+// Otherwise it returns whole.
 func (list *GoalList) EndLike(checked *Result, whole *planner.Plan) *planner.Plan {
 	if slices.EqualFunc(checked.wholePlan, slices.Concat(checked.Steps, checked.LaterSteps), actions.Step.Equal) {
 		return whole
@@ -59,12 +62,13 @@ func (list *GoalList) assignParts(plan *planner.Plan) {
 	}
 }
 
-// plan returns the steps for the conditions and findings of r that prohibitions allow, and gives
-// each finding its part. The results are the values of Steps, LaterSteps and wholePlan.
+// plan plans the repair of the conditions and findings of r, subject to the given prohibitions. It
+// also sets the Steps of each finding to the steps that resolve it. The results are the values for
+// the fields Steps, LaterSteps and wholePlan.
 //
 // Errors are planned together with the conditions, and warnings after them. The steps for notes,
-// and those that can be done at any time, stay with their findings. A suppressed finding has no
-// steps.
+// and those that can be done at any time, are not part of the numbered plan and stay with their
+// findings. A suppressed finding gets no steps.
 func (r *Result) plan(prohibitions health.Prohibitions) (steps, later, whole []actions.Step) {
 	index := newGoalIndex(r)
 	plan := index.planUnder(prohibitions, r.Health)
@@ -99,7 +103,8 @@ func (index *goalIndex) addUnrepaired() bool {
 	return len(byRule) > 0
 }
 
-// Goals returns what the planner is asked for on behalf of each of r.Problems.
+// Goals returns, for each of r.Problems, the goals that the planner gets in order to resolve that
+// problem.
 func (r *Result) Goals() [][]remedies.Goal {
 	index := newGoalIndex(r)
 	goals := make([][]remedies.Goal, len(r.Problems))
@@ -108,7 +113,8 @@ func (r *Result) Goals() [][]remedies.Goal {
 		for _, f := range problem.Causes {
 			own = append(own, index.of(f)...)
 		}
-		for _, f := range problem.Findings() { // lost records need their snapshot, whatever their cause
+		// Lost records need their own goal, a snapshot, whatever finding caused the loss.
+		for _, f := range problem.Findings() {
 			if fault := r.FaultOf(f); fault != nil && fault.Kind == health.RecordsLost {
 				own = append(own, index.ofFault(fault)...)
 			}
@@ -124,7 +130,7 @@ func (r *Result) Goals() [][]remedies.Goal {
 type goalIndex struct {
 	GoalList
 	result *Result
-	// ownGoals has the index of the goal for a finding's own actions, if it has one.
+	// ownGoals maps a finding to the index of the goal that was added for it, if there is one.
 	ownGoals map[*lint.Finding]int
 	// unsuppressed maps fingerprints to findings.
 	unsuppressed map[string]*lint.Finding

@@ -39,9 +39,11 @@ func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
 	return isAboutMembers && lacksCopies && f.Subject.Node != nil && slices.Contains(fault.Nodes, *f.Subject.Node)
 }
 
-// isSilentAbout reports whether the cluster is healthy, and neither the verdict nor an error or a
-// warning states fault, as when its rule is skipped. A step for that fault would have no reason.
-// The steps of a suspicion stay with its note.
+// isSilentAbout reports whether the report on a healthy cluster does not mention fault, neither in
+// the verdict nor in an error or a warning. That happens, for example, if its rule is skipped. The
+// plan then omits the steps for the fault, because the user would see no reason for them.
+//
+// The result is false for a suspected fault, whose steps are printed with its note.
 func (r *Result) isSilentAbout(fault *health.Condition) bool {
 	if fault.IsInHeadline() || fault.IsSuspected || StatusSeverity(r.Health) > 0 {
 		return false
@@ -59,7 +61,7 @@ func (r *Result) isSilentAbout(fault *health.Condition) bool {
 func (r *Result) suppressesDataRisk() bool {
 	isAtRiskOrLost := dataLabels[r.Health.Data] != ""
 	isDataRisk := func(k health.Kind) bool {
-		// The verdict states these two whatever is suppressed.
+		// These two kinds do not count, because the verdict states them regardless of suppressions.
 		return k.Topic() == lint.TopicData && k != health.DisksNeeded && k != health.SequencerNeeded
 	}
 	return isAtRiskOrLost && r.suppressesAll(isDataRisk)

@@ -11,24 +11,28 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// An UngatedRestart is a restart that a repair needs, although MayStop refuses it while data is at
-// risk.
+// An UngatedRestart describes the restart of a node that a repair needs, although MayStop refuses
+// it because data is at risk. Its methods report whether the restart may go ahead as an exception.
 type UngatedRestart struct {
-	// Step restarts the node, or has a check that may ask for the restart.
+	// Step is the step of the plan that restarts the node, or that contains a check which may ask for
+	// the restart.
 	Step actions.Step
-	// Exception has the obstacles that the repair does not waive, and the price.
+	// Exception lists the obstacles that remain even for a repair, and the expected downtime.
 	health.Exception
-	// PendingSteps and UnverifiableSteps precede Step. See planner.StepsBefore.
+	// PendingSteps are the steps before Step that are not done yet. UnverifiableSteps are the steps
+	// before it for which no capture shows whether they are done. See planner.StepsBefore.
 	PendingSteps, UnverifiableSteps []actions.Step
-	// LeavingNodes are down and not awaited, because the plan removes them. Only the operator knows
-	// whether they have stopped for good.
+	// LeavingNodes are the nodes that are down, and for which the restart does not wait, because the
+	// plan removes them. Only the operator knows whether they have stopped permanently.
 	LeavingNodes []cluster.NodeID
 }
 
-// IsConditional reports whether only the operator can tell that the repair needs the restart.
+// IsConditional reports whether the restart is needed only if one of the step's checks fails, which
+// only the operator can find out.
 func (u *UngatedRestart) IsConditional() bool { return !u.Step.IsUngated }
 
-// MustWait reports whether something other than a stalled replica stands in the way.
+// MustWait reports whether an earlier step is still pending, or an obstacle remains. It does not
+// consider stalled replicas, for which waiting may not help.
 func (u *UngatedRestart) MustWait() bool { return len(u.PendingSteps)+len(u.Obstacles) > 0 }
 
 // IsAllowed reports whether the node may restart now.
@@ -41,8 +45,13 @@ func (u *UngatedRestart) IsClearCut() bool {
 	return u.IsAllowed() && !hasCondition && u.Price.IsZero()
 }
 
-// UngatedRestartOf decides on a restart of the node id for the plan. It returns nil if the plan
-// needs none that MayStop refuses, or if the node must not restart in the cluster as it is now.
+// UngatedRestartOf returns the assessment of a restart of the given node that the plan needs
+// although MayStop refuses it. If several steps need the restart, it uses the first that has no
+// pending steps before it, or else the first.
+//
+// It returns nil if the plan needs no such restart. It also returns nil if no exception is possible
+// now: the node is absent or not up, a prohibition concerns it, or some open segment has an absent
+// or disabled member.
 func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 	if r.Health.IsAbsent(id) || !r.Health.IsUp(id) || len(r.ProhibitionsAgainst(id)) > 0 {
 		return nil
@@ -57,7 +66,8 @@ func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 			continue
 		}
 		restart := r.assessRestart(steps, i, id)
-		if len(restart.PendingSteps) == 0 { // each branch may have such a step
+		// Each branch of the plan may contain such a step. Prefer a step that is due now.
+		if len(restart.PendingSteps) == 0 {
 			return restart
 		}
 		if first == nil {
@@ -67,8 +77,8 @@ func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 	return first
 }
 
-// mayRestartUngated reports whether step, or one of its checks, restarts the node id without the
-// gate.
+// mayRestartUngated reports whether step, or one of its checks, may restart the given node as an
+// exception from the restart gate.
 func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
 	if step.IsUngated {
 		return step.Downtime.AnyNode || slices.Contains(step.Downtime.Nodes, id)
@@ -76,7 +86,8 @@ func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
 	return step.MayNeedUngatedRestarts && slices.Contains(r.Health.Evidence().Durability.Workers, id)
 }
 
-// assessRestart returns what stands in the way of restarting the node id for steps[i].
+// assessRestart returns the UngatedRestart for restarting the given node as part of steps[i], with
+// the obstacles and the earlier steps that it has to wait for.
 func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *UngatedRestart {
 	status := r.Health
 	mayStayDown := func(other cluster.NodeID) bool { return planner.MayStayDownDuring(status, steps, i, other) }
