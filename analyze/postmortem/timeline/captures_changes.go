@@ -34,14 +34,15 @@ func newStep(before, after *observation) *step {
 	return s
 }
 
-// A pair is an observation and a later one.
+// A pair consists of two observations of one cluster, the earlier one first.
 type pair struct{ before, after *observation }
 
 // window returns the time between the two observations.
 func (p pair) window() Window { return between(p.before.taken, p.after.taken) }
 
-// nodesModified returns modified_at of the last change of the nodes configuration between the
-// observations, or 0. `restatectl metadata patch` raises the version without updating it.
+// nodesModified returns the modified_at timestamp of the later observation, if the nodes
+// configuration changed between the two and the timestamp was updated. Otherwise it returns 0. Both
+// are checked because `restatectl metadata patch` raises the version without updating modified_at.
 func (p pair) nodesModified() Time {
 	modified := nodesModifiedAt(p.after.Snapshot)
 	hasRisen := p.after.state.Versions.Nodes > p.before.state.Versions.Nodes
@@ -52,15 +53,19 @@ func (p pair) nodesModified() Time {
 	return modified
 }
 
-// isModifiedOutside reports whether modified_at contradicts the times of the two captures.
+// isModifiedOutside reports whether the nodes configuration changed between the two captures, but
+// its modified_at timestamp lies outside the time between them.
 func (p pair) isModifiedOutside() bool {
 	modified := p.nodesModified()
 	return modified != 0 && p.after.taken.Latest != 0 && !p.window().contains(modified)
 }
 
-// nodesWindow returns when the nodes configuration changed. modified_at is the clock of the last
-// writer, often that of an operator's machine, so it only narrows the time between the observations.
-// It dates only the last of several changes, and is then an upper bound for each.
+// nodesWindow returns the bounds of the time at which the nodes configuration changed between the
+// two observations.
+//
+// modified_at comes from the clock of the last writer, often an operator's machine, so it is used
+// only if it lies between the observations. It is the exact time if the version rose by one. After
+// several changes it dates only the last, and is an upper bound for the others.
 func (p pair) nodesWindow() Window {
 	w := p.window()
 	modified := p.nodesModified()
@@ -73,8 +78,9 @@ func (p pair) nodesWindow() Window {
 	return w.narrowedTo(Window{Latest: max(modified, w.Earliest+second)})
 }
 
-// reliesOnModifiedAt reports whether modified_at rules out so much of the time between the
-// observations that a wrong clock could mislead the reader.
+// reliesOnModifiedAt reports whether modified_at narrows the time of a change by more than ten
+// minutes. A wrong clock could then mislead the reader, so the report mentions the source of the
+// time.
 func (p pair) reliesOnModifiedAt() bool {
 	return p.window().length()-p.nodesWindow().length() > 10*minute
 }
@@ -166,8 +172,9 @@ func (h *historian) windowOf(captures *step, change *statediff.Event) Window {
 	return cmp.Or(logged, captures.window())
 }
 
-// changesUpTo returns the events of the changes that now is the first to show. A full capture that
-// follows an export is also compared with the last full capture, for all that exports do not show.
+// changesUpTo returns an event for each change between the previous observation and now. If now is
+// a full capture that follows an export, it is also compared with the last full capture, for the
+// facts that exports do not contain.
 func (h *historian) changesUpTo(now *observation) []Event {
 	isInLogMetadata := func(e *statediff.Event) bool { return documentOf(e) == string(documents.BifrostConfig) }
 	events := h.changesOf(h.step(h.previous, now).keeping(func(e *statediff.Event) bool {
@@ -179,7 +186,8 @@ func (h *historian) changesUpTo(now *observation) []Event {
 	if h.previous == nil || h.previous.state.HasLiveState() == now.state.HasLiveState() {
 		return events
 	}
-	// The health of an export rests on assumptions, so it can differ although nothing has changed.
+	// Only one of the two captures has live state. The health of an export rests on assumptions, so it
+	// can differ although nothing has changed.
 	events = slices.DeleteFunc(events, func(e Event) bool { return e.isConclusion })
 	if !now.state.HasLiveState() {
 		return events
@@ -198,7 +206,7 @@ func (h *historian) changesUpTo(now *observation) []Event {
 	return append(events, h.changesOf(h.step(h.lastFullCapture(), now).keeping(isLive))...)
 }
 
-// keeping returns a copy of s that has only the wanted events.
+// keeping returns a copy of s whose difference contains only the events for which isWanted is true.
 func (s step) keeping(isWanted func(*statediff.Event) bool) *step {
 	events := lists.Filter(s.Events, func(e statediff.Event) bool { return isWanted(&e) })
 	s.Difference = &statediff.Difference{Events: events}
@@ -211,7 +219,7 @@ func (h *historian) changesOf(diff *step) (events []Event) {
 		change := &diff.Events[i]
 		switch {
 		case change.Significance == statediff.SignificanceGrowth, h.isInStoreHistory(diff, change):
-		case change.Fact == statediff.HistoryFact: // see addRewind
+		case change.Fact == statediff.HistoryFact: // addRewind reports this change
 		case change.Kind == analyze.NodeEntity:
 			events = append(events, h.nodeChanges(h.windowOf(diff, change), change)...)
 		default:
@@ -236,7 +244,8 @@ func (h *historian) nodeChanges(when Window, e *statediff.Event) []Event {
 	})
 }
 
-// maxSettingDescription is the longest change of a setting that is printed by default, in bytes.
+// maxSettingDescription is the length, in bytes, beyond which the description of a changed setting
+// is replaced by Event.Brief.
 const maxSettingDescription = 80
 
 // otherChange returns the event for a change of anything but nodes.
@@ -276,7 +285,8 @@ func newCapturedEvent(when Window, node cluster.NodeID, name, kind, description 
 	return event
 }
 
-// A transition is a change of a node that server logs and captures can both show.
+// A transition is a kind of change of a node that both server logs and captures can show. It is
+// used to recognize the same event in the two sources.
 type transition int
 
 const (
@@ -290,7 +300,8 @@ const (
 	leftMetadataStore
 )
 
-// transitionOf returns the transition that a change of a node stands for.
+// transitionOf classifies the change of a fact about a node. It returns noTransition for a change
+// that server logs do not show.
 func transitionOf(changed fact, change *statediff.FactChange) transition {
 	switch {
 	case changed == nodeLiveness && change.After.Text == "dead":
@@ -311,8 +322,9 @@ func transitionOf(changed fact, change *statediff.FactChange) transition {
 	return noTransition
 }
 
-// An error can consist of several findings, and these can change while it lasts: it spreads to
-// further partitions, or the same partitions get a worse problem.
+// The rest of this file detects that an error has changed. An error can consist of several
+// findings, and these can change while it lasts: it spreads to further partitions, or the same
+// partitions get a worse problem.
 
 // An errorState is the title of an error at one time, and the fingerprints of its causes then.
 type errorState struct {
@@ -320,12 +332,15 @@ type errorState struct {
 	causedBy []string
 }
 
-// claims maps each predicate of an error to the segments, logs or partitions that it was said of.
-// The set is empty for an error that is only about its subject, such as a node.
+// claims records what the findings of one error have stated. Each key is a predicate, the statement
+// of a finding without its subjects (see analyze.Result.PredicateOf). The value is the set of
+// segments, logs or partitions to which it applied. The set is empty for an error that is only
+// about its subject, such as a node.
 type claims map[string]lint.Set
 
-// predicateOf returns the key of record in claims. The removal of an absent member that was
-// disabled does not change its error, and is an event of its own.
+// predicateOf returns the key under which record is stored in claims. All findings about an absent
+// member share the key "". If a disabled member is later removed, its error therefore does not
+// count as changed, and the removal is an event of its own.
 func (o *observation) predicateOf(record shownError) string {
 	if record.IsAboutAbsentMember() {
 		return ""
@@ -333,7 +348,7 @@ func (o *observation) predicateOf(record shownError) string {
 	return o.PredicateOf(record.Finding)
 }
 
-// add adds records, which now shows.
+// add records the statements of the given findings, which must come from the observation now.
 func (c claims) add(now *observation, records []shownError) {
 	for _, record := range records {
 		predicate := now.predicateOf(record)
@@ -341,8 +356,9 @@ func (c claims) add(now *observation, records []shownError) {
 	}
 }
 
-// lacking returns those of records, which now shows, that say something which c does not have. A
-// finding that only a comparison shows never does.
+// lacking returns the given findings of now that state something which c does not contain: a new
+// predicate, or a known one for further segments, logs or partitions. Findings that only a
+// comparison of two captures shows are never returned.
 func (c claims) lacking(now *observation, records []shownError) []shownError {
 	return lists.Filter(records, func(record shownError) bool {
 		known, isKnown := c[now.predicateOf(record)]
@@ -350,8 +366,8 @@ func (c claims) lacking(now *observation, records []shownError) []shownError {
 	})
 }
 
-// titleOf returns sentences without a final full stop that state all of records, the findings of
-// one error.
+// titleOf returns one title for all the given findings, which belong to one error. It can consist
+// of several sentences, and has no final period.
 func (o *observation) titleOf(records []shownError) string {
 	if len(records) == 1 || records[0].IsFromComparison {
 		return records[0].Title()
@@ -359,8 +375,9 @@ func (o *observation) titleOf(records []shownError) string {
 	return o.FullTitleOf(lists.Map(records, func(r shownError) *lint.Finding { return r.Finding }))
 }
 
-// addChange returns an event if records, the findings of the open error p in now, say something
-// that no earlier capture has said. An error that only shrinks has no such event.
+// addChange returns an "error changed" event if the error p has grown or worsened in now, and
+// records the change in p. records are the findings of p in now. The result is nil if they state
+// nothing new, so an error that only shrinks produces no event.
 func (h *historian) addChange(p *ErrorPeriod, now *observation, records []shownError) []Event {
 	news := p.told.lacking(now, records)
 	if len(news) == 0 {
@@ -375,7 +392,8 @@ func (h *historian) addChange(p *ErrorPeriod, now *observation, records []shownE
 	title := now.titleOf(news)
 	e := p.newEvent(when, kindErrorChanged, "error changed: "+title)
 	e.errorState = &errorState{title, news[0].Finding.CausedBy}
-	// Less evidence can change the findings although the cluster is the same.
+	// If now has less evidence than the last capture, the findings can change although the cluster is
+	// the same. Such an event is only a detail.
 	e.IsDetail = now.showsLessThan(p.last) || now.isStale() && now.state.IsAboutData(p.Rule)
 	if !e.IsDetail && !p.isAboutMember {
 		p.laterTitle, p.changed = now.titleOf(p.first.lacking(now, records)), when

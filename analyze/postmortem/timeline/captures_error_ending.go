@@ -17,7 +17,7 @@ type Ending string
 
 // The values of Ending.
 const (
-	Ongoing     Ending = "ongoing"   // no later capture has the evidence that showed it
+	Ongoing     Ending = "ongoing"   // no later capture has the evidence to show an end
 	Undecided   Ending = "undecided" // no longer reported, but without evidence of a repair
 	Trimmed     Ending = "trimmed"
 	SealedEmpty Ending = "sealed-empty" // some segments were replaced, so records may be lost
@@ -41,17 +41,21 @@ func (p *ErrorPeriod) addSealedSegments(diff *step) []Event {
 	return []Event{e}
 }
 
-// end ends an error that now does not report, and returns its event, unless now cannot tell. changes
-// are as for followErrors.
+// end handles an open error that now no longer reports. If now proves that the error is over, end
+// closes the period and returns an "error ended" event. Otherwise it returns nil, and may mark the
+// period as Undecided. changes are the events of the other changes in now, which may explain the
+// end.
 func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) []Event {
 	captures := pair{period.last, now}
 	doubts := lists.Map(period.sightings, func(o *observation) statediff.Doubt {
 		return h.step(o, now).doubtAboutEnd(period)
 	})
 	isTrimmed := h.showsTrimmed(now, period.lastSegments)
-	isEndedByTrim := isTrimmed && period.baseline != nil // no rule of now looks for such an error
+	// No rule looks for an error that only a comparison shows, so a trim is enough to end it.
+	isEndedByTrim := isTrimmed && period.baseline != nil
 	if !slices.Contains(doubts, statediff.NoDoubt) && !isEndedByTrim {
-		// It is no news that an export lacks what only full captures showed, or that an older one does.
+		// The error stays Ongoing if its disappearance was to be expected: an export lacks what only full
+		// captures showed, and a capture with older metadata lacks a newer error.
 		isExpected := doubts[0] == statediff.DoubtContinuity ||
 			now.showsLessThan(period.sightings[0]) && !doubts[0].HidesAbsence()
 		if period.Ending == Ongoing && !isExpected {
@@ -77,8 +81,8 @@ func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) 
 	return []Event{period.newEvent(period.Ended, kindErrorEnded, "error ended: "+period.Resolution)}
 }
 
-// showsTrimmed reports whether there are segments, and each has left its chain in now or is known
-// to be below its trim point.
+// showsTrimmed reports whether segments is not empty, and all of them are known to be trimmed: each
+// has either left its log's chain in now, or was below the trim point in some capture.
 func (h *historian) showsTrimmed(now *observation, segments lint.Set) bool {
 	rest := segments.Without(h.trimmed)
 	if rest.IsZero() {
@@ -87,9 +91,9 @@ func (h *historian) showsTrimmed(now *observation, segments lint.Set) bool {
 	return now.hasTrimmed(rest)
 }
 
-// dateTrim updates untrimmedAt and firstTrimAfter with the last capture that has the error. A
-// trimmed segment can stay in its chain, so an export does not prove that a sealed one is still
-// needed.
+// dateTrim updates untrimmedAt and firstTrimAfter from the last capture that shows the error. A
+// trimmed segment can stay in its chain. So a capture proves that a segment is untrimmed only if
+// the segment is open, or if a log server reported the trim point.
 func (p *ErrorPeriod) dateTrim() {
 	if p.lastSegments.IsZero() {
 		return
@@ -111,8 +115,9 @@ func (p *ErrorPeriod) dateTrim() {
 	}
 }
 
-// setEnding sets Ending and Resolution of an error that has ended between two captures. isTrimmed
-// is true if a trim ended it, which may have happened before the first of them.
+// setEnding sets p.Ending and p.Resolution for an error that ended between the two given captures.
+// isTrimmed is true if a trim ended the error. The trim may have happened before the first capture,
+// so p.Ended is then adjusted too.
 func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) {
 	if isTrimmed {
 		p.dateTrim()
@@ -145,9 +150,10 @@ func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) 
 	}
 }
 
-// describeTrim returns the predicate for the last segment of an error that a trim has ended. A
-// trimmed segment can stay in its chain for minutes, so the time at which it left the chain dates
-// its trim only if a capture proves that it was needed until then.
+// describeTrim returns the verb phrase, such as " was trimmed", that follows "the last of 6
+// segments" in the resolution of an error. A trimmed segment can stay in its chain for minutes, so
+// the time at which it left the chain dates its trim only if a capture proves that it was needed
+// until then.
 func (p *ErrorPeriod) describeTrim(captures pair) string {
 	hasOpen := captures.before.hasOpen(p.segments)
 	isTrimDated := p.untrimmedAt != 0 && p.Ended.Earliest <= p.untrimmedAt
@@ -156,13 +162,15 @@ func (p *ErrorPeriod) describeTrim(captures pair) string {
 		return " was trimmed" + wording.If(hasOpen, ", unless an open one was sealed as empty, which can lose records")
 	case hasOpen:
 		return " left the metadata, but an open one may have been sealed as empty, which can lose records"
-	case p.Ended.Earliest < captures.before.taken.Earliest: // a capture within that time still has the segment
+	// A capture within the reported time of the end still lists the segment.
+	case p.Ended.Earliest < captures.before.taken.Earliest:
 		return " was trimmed (or earlier: exports show a trim late)"
 	}
 	return " left the metadata (its trim may be earlier)"
 }
 
-// describeEnding returns the sentences on how the error ended, or on why that is undecided, or "".
+// describeEnding returns sentences that state how the error ended, or why its end is undecided. It
+// returns "" for an ongoing error.
 func (p *ErrorPeriod) describeEnding() string {
 	mayHaveReturned := p.Ending == Undecided &&
 		(p.doubt == statediff.DoubtIDRegisteredAgain || p.doubt == statediff.DoubtCopies)
@@ -170,7 +178,8 @@ func (p *ErrorPeriod) describeEnding() string {
 		wording.If(mayHaveReturned, " "+statediff.ReturnedDiskCaveat)
 }
 
-// doubtAboutEnd returns why the step is no evidence that the error of p has ended.
+// doubtAboutEnd returns the reason why the later capture of s does not prove that the error p has
+// ended, or statediff.NoDoubt.
 func (s *step) doubtAboutEnd(p *ErrorPeriod) statediff.Doubt {
 	changes := s.findings[p.Fingerprint]
 	if len(changes) == 0 && s.after.findingOf(p) == nil { // no rule looked for it

@@ -29,31 +29,32 @@ type ErrorPeriod struct {
 	CausedBy []string `json:"caused_by,omitempty"`
 	// Resolution explains Ending in a clause. It is empty for Ongoing.
 	Resolution string `json:"resolution,omitempty"`
-	// NodeState says what was wrong with Node, such as "down" or "removed", or empty.
+	// NodeState is what was wrong with Node, such as "down" or "removed". It may be empty.
 	NodeState string `json:"-"`
 
-	// sightings has at most one export and one full capture that show the whole error. A capture that
-	// resolves the error of either ends it.
+	// sightings are the captures with which later captures are compared to detect the end of the
+	// error: at most one export and one full capture, each of which shows the whole error. The error
+	// ends once a capture resolves it in comparison with either of them.
 	sightings []*observation
 	baseline  *observation    // the last one before an error that only a comparison shows
 	vanished  Window          // when an Undecided error ceased to be reported
 	doubt     statediff.Doubt // why the error is Undecided
-	// untrimmedAt is when a capture last proved that one of segments was not trimmed.
-	// firstTrimAfter is when one of their logs last had all of them in its chain. Each is 0 if that
-	// is unknown.
+	// untrimmedAt is the time of the last capture that proved that one of the affected segments was
+	// not trimmed yet. firstTrimAfter is the time of the last capture in which some log still listed
+	// all of its affected segments. Each is 0 if there is no such capture.
 	untrimmedAt, firstTrimAfter Time
 
-	// first and told have the elements for which the error has had each predicate (see
-	// analyze.Result.PredicateOf): in its first capture, and in any capture.
+	// first records what the findings of the error stated in its first capture, and told what they
+	// have stated in any capture so far.
 	first, told claims
-	// lastTitle states the whole error in the last capture.
+	// lastTitle is the title of the error, with all its findings, in the last capture.
 	lastTitle string
 
-	effects        []*ErrorPeriod        // the errors that this one has explained
-	standsAlone    bool                  // in some capture, no outage and no other error accounts for the error
-	partitions     []cluster.PartitionID // those that it affects in the last capture
-	logCount       int                   // the number of logs that it affects in the last capture
-	lastSegments   lint.Set              // the segments that it affects then, without the trimmed ones
+	effects        []*ErrorPeriod        // the errors that this error has caused
+	standsAlone    bool                  // it is an Incident of its own; see assignToIncidents
+	partitions     []cluster.PartitionID // the partitions affected in the last capture
+	logCount       int                   // the number of logs affected in the last capture
+	lastSegments   lint.Set              // the untrimmed segments affected in the last capture
 	isAboutService bool                  // see statediff.State.IsAboutService
 	isStoreFault   bool                  // see markStoreFault
 	lacksCause     bool                  // lint.Finding.LacksCause holds in every capture
@@ -62,7 +63,7 @@ type ErrorPeriod struct {
 	sealed         lint.Set              // those of segments that SealedEmpty counts
 }
 
-// An Impact is the harm that an error or an incident stands for.
+// An Impact classifies the harm that an error or an incident does.
 type Impact string
 
 // The values of Impact.
@@ -75,7 +76,8 @@ const (
 	ImpactOtherCluster  Impact = "other-cluster"
 )
 
-// impacts has the name of each impact, and its place among incidents of the same rank.
+// impacts maps each impact to its label in reports, and to its sort order among incidents of the
+// same rank.
 var impacts = map[Impact]struct {
 	label string
 	order int
@@ -102,10 +104,13 @@ func (p *ErrorPeriod) newEvent(when Window, kind, description string) Event {
 	return e
 }
 
-// A shownError is an error that a capture shows, by itself or in comparison with an earlier one.
+// A shownError is a finding with the severity error. It comes either from the rules on one capture,
+// or from the comparison of that capture with an earlier one.
 type shownError = statediff.FindingChange
 
-// errorsOf returns the errors of now, including those that only a comparison shows.
+// errorsOf returns the error findings of now, including those that only a comparison with an
+// earlier capture shows. It omits errors about a damaged export, and errors that have ended and
+// that now cannot reopen (see canReopen).
 func (h *historian) errorsOf(now *observation) []shownError {
 	shown := lists.Map(now.state.Findings, func(r statediff.Record) shownError { return shownError{Record: r} })
 	return lists.Filter(append(shown, h.comparedFindings(now)...), func(r shownError) bool {
@@ -117,9 +122,9 @@ func (h *historian) errorsOf(now *observation) []shownError {
 	})
 }
 
-// comparedFindings returns the findings that only a comparison of now with an earlier capture
-// shows. Two captures from after such a fault do not show it, so each open one keeps its own
-// baseline.
+// comparedFindings returns the findings that appear only when now is compared with an earlier
+// capture. Two captures that were both taken after such a fault do not reveal it. So for each open
+// error of this kind, now is also compared with the error's baseline, the last capture before it.
 func (h *historian) comparedFindings(now *observation) []shownError {
 	if now.isStale() {
 		return nil
@@ -138,9 +143,11 @@ func (h *historian) comparedFindings(now *observation) []shownError {
 	return compared.Findings
 }
 
-// canReopen reports whether now can show that an error or an incident has returned after its end.
-// Stale metadata cannot show that of data, and an export adds nothing to a full capture of the same
-// documents.
+// canReopen reports whether now is good evidence that an error or an incident has returned after
+// its end. isAboutData is true for an error about the safety of data.
+//
+// A capture with outdated metadata can reopen only other errors, and only if it has live state. An
+// export cannot reopen anything if the last full capture has the same versions of its documents.
 func (h *historian) canReopen(now *observation, isAboutData bool) bool {
 	if now.isStale() || now.lagsInLogs {
 		return !isAboutData && now.state.HasLiveState()
@@ -157,12 +164,16 @@ func (h *historian) canReopen(now *observation, isAboutData bool) bool {
 // currentErrors are the errors that one observation shows.
 type currentErrors struct {
 	byIdentity map[string]*ErrorPeriod
-	// ofOutage are those that show or cause the outage of the observation, the most relevant first.
+	// ofOutage are the errors that are a symptom or a cause of the outage in the observation, the most
+	// relevant first.
 	ofOutage []*ErrorPeriod
 }
 
-// followErrors updates the errors with the next observation, and returns those that it shows, and
-// the events of all. It marks those of changes, the other events of now, that came with an error.
+// followErrors begins, prolongs and ends the error periods according to the next observation. It
+// returns the errors that now shows, and the events of the errors that began, changed or ended.
+//
+// changes are the events of the other changes in now. followErrors clears IsDetail in those that it
+// associates with the beginning or the end of an error.
 func (h *historian) followErrors(now *observation, changes []Event) (current currentErrors, events []Event) {
 	shown := lists.GroupBy(h.errorsOf(now), shownError.Identity)
 	isPresent := make(map[string]bool)
@@ -190,8 +201,9 @@ func (h *historian) followErrors(now *observation, changes []Event) (current cur
 	return h.assignToIncidents(now, slices.Concat(shown...)), events
 }
 
-// addPresent begins or prolongs each error of now, and returns the events of the new and the
-// changed ones. shown has the records of each error, and changes are as for followErrors.
+// addPresent begins or prolongs the period of each error that now shows, and returns the events of
+// the new and the changed errors. Each element of shown lists the findings of one error. changes is
+// as for followErrors.
 func (h *historian) addPresent(now *observation, shown [][]shownError, changes []Event) (events []Event) {
 	for _, records := range shown {
 		fingerprint := records[0].Identity()
@@ -202,7 +214,8 @@ func (h *historian) addPresent(now *observation, shown [][]shownError, changes [
 		}
 		period := h.open[fingerprint]
 		period.lastTitle = now.titleOf(records)
-		// What only live state shows about the service may have ended since the last capture.
+		// An error about availability that only live state shows may have ended and returned since the
+		// last capture, so record the separate sightings.
 		last := period.last
 		if last != nil && period.isAboutService && last.state.HasLiveState() && now.state.HasLiveState() {
 			hasRestarted := h.restartedIn[period.nodeID()] > last.number
@@ -216,8 +229,9 @@ func (h *historian) addPresent(now *observation, shown [][]shownError, changes [
 	return events
 }
 
-// assignToIncidents decides for each of the errors of now whether it is a part of the outage, the
-// effect of another error, or an incident of its own.
+// assignToIncidents classifies each of the given errors of now as a part of the outage, as the
+// effect of another error, or as an incident of its own (ErrorPeriod.standsAlone). It returns the
+// periods of these errors.
 func (h *historian) assignToIncidents(now *observation, errors []shownError) currentErrors {
 	current := currentErrors{byIdentity: make(map[string]*ErrorPeriod)}
 	periods := make(map[string]*ErrorPeriod) // by fingerprint
@@ -229,7 +243,8 @@ func (h *historian) assignToIncidents(now *observation, errors []shownError) cur
 		period := h.open[shown.Identity()]
 		current.byIdentity[shown.Identity()] = period
 		affectsAvailability := period.isAboutService || causesUnavailability[shown.Fingerprint]
-		// A risk to data outlasts the outage that it causes, so it is never just a part of it.
+		// A risk to data outlasts the outage that it causes, so it never counts as a mere part of that
+		// outage.
 		isPartOfOutage := now.showsOutage() && affectsAvailability && period.Impact != ImpactData
 		causes := period.accountableCauses(shown.Finding.CausedBy, periods)
 		switch {
@@ -247,8 +262,8 @@ func (h *historian) assignToIncidents(now *observation, errors []shownError) cur
 	return current
 }
 
-// causesOfUnavailability returns the set of the fingerprints of the findings that directly cause
-// those of errors that are about availability.
+// causesOfUnavailability returns the set of the fingerprints of all findings that directly cause an
+// error about availability. It considers only the given errors.
 func (o *observation) causesOfUnavailability(errors []shownError) map[string]bool {
 	causes := make(map[string]bool)
 	for _, shown := range errors {
@@ -261,8 +276,9 @@ func (o *observation) causesOfUnavailability(errors []shownError) map[string]boo
 	return causes
 }
 
-// accountableCauses returns the other errors that cause p, and whose incidents tell its harm.
-// causedBy has the fingerprints of all causes of p, and periods the current errors by fingerprint.
+// accountableCauses returns the errors that cause p, and whose incidents can also represent p (see
+// accountsFor). causedBy lists the fingerprints of all causes of p, and periods maps fingerprints
+// to the current errors.
 func (p *ErrorPeriod) accountableCauses(causedBy []string, periods map[string]*ErrorPeriod) (causes []*ErrorPeriod) {
 	for _, fingerprint := range causedBy {
 		if cause := periods[fingerprint]; cause != nil && cause != p && cause.accountsFor(p) {
@@ -272,7 +288,9 @@ func (p *ErrorPeriod) accountableCauses(causedBy []string, periods map[string]*E
 	return causes
 }
 
-// accountsFor reports whether the incident of p tells the harm of effect, which p causes.
+// accountsFor reports whether effect, an error that p causes, may be reported as a part of the
+// incident of p. It may not if that would hide a risk to data, or would hide an unsuppressed error
+// behind a suppressed one.
 func (p *ErrorPeriod) accountsFor(effect *ErrorPeriod) bool {
 	hidesRisk := effect.Impact == ImpactData && p.Impact != ImpactData
 	hidesError := p.Suppressed && !effect.Suppressed
@@ -286,8 +304,9 @@ func appendOnce(list []*ErrorPeriod, period *ErrorPeriod) []*ErrorPeriod {
 	return append(list, period)
 }
 
-// begin opens the period of an error that now is the first to show, and returns its event. records
-// are all its findings, such as logs that are not writable for different reasons.
+// begin opens the period of an error that first appears in now, and returns its "error began"
+// event. records are all findings of the error, such as logs that are not writable for different
+// reasons. changes is as for followErrors.
 func (h *historian) begin(now *observation, records []shownError, changes []Event) Event {
 	record := records[0]
 	period := &ErrorPeriod{
@@ -301,7 +320,8 @@ func (h *historian) begin(now *observation, records []shownError, changes []Even
 	}
 	if record.IsFromComparison {
 		period.baseline = h.previous
-		period.isAboutMember = false // the nodes configuration neither describes nor dates it
+		// The nodes configuration neither describes nor dates such an error.
+		period.isAboutMember = false
 	}
 	period.told = make(claims)
 	period.told.add(now, records)
@@ -333,8 +353,9 @@ func (h *historian) begin(now *observation, records []shownError, changes []Even
 	return period.newEvent(period.Began, kindErrorBegan, label+": "+description)
 }
 
-// dateBeginning sets Began and Changes of a new error. captures are the last one that would have
-// shown it, or nil, and the first that does.
+// dateBeginning sets p.Began and p.Changes for a new error. captures.after is the first capture
+// that shows the error. captures.before is the last earlier capture that would have shown it, or
+// nil.
 func (p *ErrorPeriod) dateBeginning(captures pair, record statediff.Record, changes []Event) {
 	before, now := captures.before, captures.after
 	isFromThePast := now.isStale() && now.state.IsAboutData(record.Rule)
@@ -357,8 +378,9 @@ func (p *ErrorPeriod) dateBeginning(captures pair, record statediff.Record, chan
 	}
 }
 
-// addSighting updates the sightings of an error that now shows. If now cannot tell about a part of
-// the error, it replaces no sighting, so that the end of the rest does not end the error.
+// addSighting adds now, which shows the error, to period.sightings, and drops the sightings that
+// now supersedes. If now lacks the evidence for a part of the error, the sightings stay as they
+// are, so that the end of the visible part does not count as the end of the whole error.
 func (h *historian) addSighting(period *ErrorPeriod, now *observation) {
 	isPartial := func(earlier *observation) bool {
 		doubt := statediff.DoubtAboutError(h.step(earlier, now).findings[period.Fingerprint])
@@ -392,8 +414,9 @@ func (o *observation) absenceOf(id cluster.NodeID) string {
 	return "disabled"
 }
 
-// hadLeftEarlier reports whether the node id, which is absent in the later observation, was already
-// removed or disabled in the earlier one. Its segments have then returned, as after a restore.
+// hadLeftEarlier reports whether the given node, which is absent in the later observation, was
+// already removed or disabled in the earlier one. A new error about the node then means that its
+// segments have returned, as after a restore.
 func (p pair) hadLeftEarlier(id cluster.NodeID) bool {
 	was, is := p.before.Snapshot.Nodes.Get(id), p.after.Snapshot.Nodes.Get(id)
 	if was == nil || is == nil {
@@ -403,8 +426,9 @@ func (p pair) hadLeftEarlier(id cluster.NodeID) bool {
 	return was.Removed || stayedDisabled
 }
 
-// hasRegularMember reports whether the node of period is a regular member of one of segments. The
-// reference then began or ceased to dangle with a change of the nodes, whatever the logs did.
+// hasRegularMember reports whether, in o, the node of period is a member of one of the given
+// segments without causing a finding. If so, the error began or ended with a change of the nodes
+// configuration, and not with a change of the log metadata.
 func (o *observation) hasRegularMember(period *ErrorPeriod, segments lint.Set) bool {
 	if o.findingOf(period) != nil {
 		return false
@@ -432,8 +456,8 @@ const maxChangesPerError = 4
 
 func (p *ErrorPeriod) isOfSameNode(e *Event) bool { return p.Node != 0 && e.Node == p.Node }
 
-// markKeyChanges keeps the changes that match from being omitted as details, and returns their
-// titles.
+// markKeyChanges returns the titles of the first maxChangesPerError events in changes for which
+// matches is true. It clears their IsDetail, so that the report does not omit them.
 func markKeyChanges(changes []Event, matches func(*Event) bool) (titles []string) {
 	for i := 0; i < len(changes) && len(titles) < maxChangesPerError; i++ {
 		if e := &changes[i]; matches(e) {
@@ -444,7 +468,8 @@ func markKeyChanges(changes []Event, matches func(*Event) bool) (titles []string
 	return titles
 }
 
-// prolong records that the observation now has the error, as record.
+// prolong updates the period with record, one of its findings in the observation now. It extends
+// the affected segments, logs and partitions, and updates the Impact.
 func (p *ErrorPeriod) prolong(now *observation, record shownError) {
 	if p.last != now {
 		p.dateTrim()
@@ -499,8 +524,10 @@ func (s *step) change(p *ErrorPeriod, kind statediff.ChangeKind) *statediff.Find
 	return nil
 }
 
-// foldEffects puts the errors that began, changed or ended in one step under their causes. changes
-// are the other events of the step: the error node-dead already says that its node went down.
+// foldEffects merges the event of each error into the event of the error that caused it, if both
+// happened between the same two captures. changes are the other events between these captures. A
+// change that says that a node went down is marked as repeated if the error node-dead reports the
+// same.
 func foldEffects(errorEvents, changes []Event) {
 	type key struct {
 		isEnd       bool
@@ -542,7 +569,8 @@ func foldEffects(errorEvents, changes []Event) {
 	}
 }
 
-// addEffect states the event of another error under e, in place of its own row.
+// addEffect appends the title of the error in effect to e.Effect, and marks effect as repeated, so
+// that it gets no row of its own.
 func (e *Event) addEffect(effect *Event) {
 	isEnd := effect.Kind == kindErrorEnded
 	words := wording.If(isEnd && e.Effect == "", "ended too: ") + effect.errorState.title +
@@ -554,10 +582,12 @@ func (e *Event) addEffect(effect *Event) {
 	effect.markRepeated()
 }
 
-// beginIn narrows the beginning of the error to the logged time.
+// beginIn narrows p.Began to the given window, which comes from the server logs.
 func (p *ErrorPeriod) beginIn(logged Window) { p.Began = p.Began.narrowedTo(logged) }
 
-// endIn ends the error at the logged time, or narrows its end, unless logged has no upper bound.
+// endIn narrows p.Ended to the given window, which comes from the server logs. If the captures do
+// not show an end, it marks the error as Resolved. It does nothing if the window has no upper
+// bound.
 func (p *ErrorPeriod) endIn(logged Window) {
 	if logged.Latest == 0 {
 		return

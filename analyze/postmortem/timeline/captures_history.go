@@ -21,7 +21,7 @@ import (
 
 // A CaptureSummary describes the captures of one cluster.
 type CaptureSummary struct {
-	// Count is the number of captures, and Checked that of those that are in no gap.
+	// Count is the number of captures, and Checked is how many of them could be checked.
 	Count   int `json:"count"`
 	Checked int `json:"checked"`
 	// Window is the time from the first to the last checked capture, as far as they are dated.
@@ -29,24 +29,27 @@ type CaptureSummary struct {
 	// Newest is the name of the last checked capture. EndsInGap is true if others follow it.
 	Newest    string `json:"newest,omitempty"`
 	EndsInGap bool   `json:"ends_in_gap,omitempty"`
-	// Misdated is a capture whose name has no time zone, and a time that the metadata contradicts.
-	// If it is set, such names only order the captures, and date nothing.
+	// Misdated is the name of a capture, if that name gives a time without a time zone and the
+	// metadata contradicts this time. If it is set, all such names are used only to order the
+	// captures, and not to date them.
 	Misdated string `json:"misdated,omitempty"`
-	// MayBeLocal is the first capture whose name has no time zone, and would explain why the
-	// metadata goes back if it were in local time.
+	// MayBeLocal is the first capture name that gives a time without a time zone, and that could
+	// explain why the metadata seems to go back if this is a local time.
 	MayBeLocal string `json:"may_be_local,omitempty"`
-	// MayBeCopy has the first two captures between which the metadata goes back as after a restore,
-	// but whose names are not of one series. One of them may be from a copy of the cluster.
+	// MayBeCopy lists the first two captures between which the metadata goes back as after a restore,
+	// but whose names do not follow the same pattern. One of them may be from a copy of the cluster.
 	MayBeCopy []string `json:"may_be_copy,omitempty"`
-	// ClockConflict is the first capture whose modified_at lies outside the time since the capture
-	// before it, and thus dates nothing.
+	// ClockConflict is the name of the first capture whose modified_at does not lie between the
+	// previous capture and this one. That timestamp was ignored.
 	ClockConflict string `json:"clock_conflict,omitempty"`
-	// Unordered is the first capture that differs from the one before it, but follows it only by name.
+	// Unordered is the name of the first capture that differs from the previous one, although only the
+	// alphabetical order of their names puts it later.
 	Unordered string `json:"unordered,omitempty"`
 }
 
-// A SeriesGap is a run of consecutive captures that are no evidence of a repair: they are
-// unreadable or incomplete. What a single capture lacks is a documents.Gap.
+// A SeriesGap is a run of consecutive captures that could not be checked, because they are
+// unreadable or incomplete. They cannot show that an error has ended. (A documents.Gap, in
+// contrast, is something that a single capture lacks.)
 type SeriesGap struct {
 	// Capture is the name of the first of Count captures, and Reason says what is wrong with it.
 	Capture string `json:"capture"`
@@ -56,31 +59,33 @@ type SeriesGap struct {
 	Window Window `json:"window"`
 }
 
-// A history is what the captures of one cluster show.
+// A history is the result of readHistory: the events, errors and gaps in the captures of one
+// cluster.
 type history struct {
 	summary CaptureSummary
 	events  []Event
 	errors  []*ErrorPeriod
 	gaps    []SeriesGap
-	span    Window // of the captures and of events
+	span    Window // covers the captures and the events
 	rosters rosterList
-	// removedBy has, for the nodes that the server logs mention, the time of the first capture that
-	// shows the node as removed permanently.
+	// removedBy maps each permanently removed node to the time of the first capture that shows it as
+	// removed. It contains only nodes that the server logs mention.
 	removedBy map[cluster.NodeID]Time
 	captured  captureFacts
 }
 
-// captureFacts is what a timeline keeps of its captures, apart from its exported fields.
+// captureFacts holds the facts from the captures that a Timeline needs in addition to its exported
+// fields.
 type captureFacts struct {
-	// served has the times of the captures that observed the cluster without an outage, in order.
-	// intact has those of them that show no risk to data either.
+	// served lists, in order, the times of the captures that observed the cluster serving requests.
+	// intact is the subset that also shows no risk to data.
 	served, intact []Window
-	// outages has an entry for each capture that shows an outage, in order. risks are the risks to
-	// data that no error reports.
+	// outages contains one entry for each capture that shows an outage, in order. risks are the risks
+	// to data that the health of a capture shows, but no error reports.
 	outages, risks []*Incident
 	// discontinuities are the restores and the replacements of the cluster.
 	discontinuities []*discontinuity
-	// names has the names that each node had in the captures, the latest last.
+	// names lists the names that each node had in the captures, the latest last.
 	names              map[cluster.NodeID][]text.Untrusted
 	partitions         int  // the number of partitions, or 0 without captures
 	reliesOnModifiedAt bool // see pair.reliesOnModifiedAt
@@ -88,15 +93,15 @@ type captureFacts struct {
 	lastChecked        checkOutcome
 }
 
-// A checkOutcome is what the rules found in one capture.
+// A checkOutcome summarizes whether the rules found errors in one capture.
 type checkOutcome struct {
 	isExport      bool // the capture has no live state
-	hasErrors     bool // the capture shows errors by itself
-	reportsErrors bool // check reports errors in it, even outdated ones
+	hasErrors     bool // it shows current errors, without any comparison
+	reportsErrors bool // the command check reports errors, perhaps outdated
 }
 
-// A historian adds the captures of one cluster to a history, oldest first. It retains only a few
-// recent observations, and those that the open errors and incidents refer to.
+// A historian builds a history from the captures of one cluster, oldest first. To save memory, it
+// retains only a few recent observations, and those that the open errors and incidents refer to.
 type historian struct {
 	history
 	logs    *logIndex
@@ -104,23 +109,26 @@ type historian struct {
 	lineage statediff.Lineage
 	// lastSample is the capture that was added last, or nil.
 	lastSample *Sample
-	// lastStored is the last capture that showed the versions of the metadata store, or nil.
-	// storedByNaming has the same for each form of names.
+	// lastStored is the last capture whose versions were read from the metadata store and not from a
+	// cache, or nil. storedByNaming holds the last such capture for each naming.
 	lastStored     *Sample
 	storedByNaming map[naming]*Sample
-	// lastRestore is the number of the last capture in which one of those versions fell, or 0.
+	// lastRestore is the number of the last capture in which a stored version was lower than before,
+	// or 0. Captures are numbered from 1.
 	lastRestore int
-	// latest is the last observation. Another capture with the content repeatable only prolongs it.
+	// latest is the last observation. If the next capture has the same content as repeatable, it is
+	// not processed again, and only updates the time of latest.
 	latest     *observation
 	repeatable *content
-	// previous is the observation from which the next changes count. For the changes of the log
-	// metadata, that is previousLogs, which differs only if previous.lagsInLogs.
+	// previous is the observation with which the next one is compared. previousLogs is the same for
+	// changes of the log metadata. The two differ only if previous.lagsInLogs is true.
 	previous, previousLogs *observation
-	// witnesses has the last checked observation for each kind of evidence, oldest first.
+	// witnesses holds the last checked observation for each kind of evidence, oldest first. See
+	// keepAsWitness.
 	witnesses []*observation
-	// steps caches the steps to the observation that is being added.
+	// steps caches the comparisons of earlier observations with the one that is being added.
 	steps map[pair]*step
-	// trimmed has the segments that a capture showed below their trim points.
+	// trimmed is the set of segments that some capture showed below the trim point of their log.
 	trimmed lint.Set
 
 	open               map[string]*ErrorPeriod // by fingerprint
@@ -129,12 +137,13 @@ type historian struct {
 	openLoss, openRisk *Incident               // see followRisks
 	storedVersions     map[string]versionRange // by metadata key
 	restartedIn        map[cluster.NodeID]int  // see recordRestarts
-	isRestoreTold      map[Time]bool           // by the time of a restore in logs; see dateByLogs
+	isRestoreTold      map[Time]bool           // the logged restores that dateByLogs has matched
 	position           Time                    // the highest Event.position so far
 }
 
-// readHistory checks the captures of series in order, and compares each with the earlier ones. logs
-// names nodes, and dates changes.
+// readHistory checks the captures of series in order, compares each with the earlier ones, and
+// returns what they show. replacements are the times at which the cluster replaced another or was
+// replaced. logs supplies the names of nodes, the exact times of changes, and the logged restores.
 func readHistory(series Series, replacements []*discontinuity, logs *logIndex) history {
 	h := &historian{
 		logs:           logs,
@@ -168,7 +177,8 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 	return h.history
 }
 
-// finish adds the events that only the whole series decides, and frees all captures.
+// finish adds the events that are known only after the last capture: the gaps, and the errors whose
+// end is undecided. It then releases all captures, and sorts the events.
 func (h *historian) finish() {
 	for _, gap := range h.gaps {
 		more := wording.If(gap.Count > 1, " and the next "+wording.GroupDigits(gap.Count-1))
@@ -191,7 +201,8 @@ func (h *historian) finish() {
 	slices.SortStableFunc(h.events, comparePositions)
 }
 
-// addSamples adds the captures in order. Equal neighbors share one check.
+// addSamples checks the given captures, and adds them in order. Consecutive captures with the same
+// content are checked only once.
 func (h *historian) addSamples(samples []*Sample) {
 	readable := lists.Filter(samples, func(s *Sample) bool { return s.failure == "" })
 	sources := slices.Compact(lists.Map(readable, func(s *Sample) string { return s.source }))
@@ -208,7 +219,8 @@ func (h *historian) addSamples(samples []*Sample) {
 	}
 }
 
-// needsOnly reports whether s can be added without a check other than checked.
+// needsOnly reports whether s can be added before the next result of Series.Check arrives: either
+// checked is the result for its content, or s is unreadable and needs none.
 func (s *Sample) needsOnly(checked Checked) bool { return s.failure != "" || s.source == checked.Name }
 
 // addSample adds the next capture, as checked or as part of a gap.
@@ -235,7 +247,8 @@ func (h *historian) addSample(sample *Sample, checked Checked) {
 	gap.Window = gap.Window.including(taken.Earliest, taken.Latest)
 }
 
-// observe adds the events of a capture. It returns why the capture is a gap, or "".
+// observe compares a checked capture with the earlier ones, and adds its events. If the capture
+// could not be checked completely, it returns the reason, and otherwise "".
 func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) {
 	if sample.failure != "" {
 		return sample.failure
@@ -285,7 +298,9 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 	return now.state.Unchecked.Outcome().Reason
 }
 
-// relate returns how sample continues the series, and adds an event if its metadata is older.
+// relate compares the metadata versions of sample with those of the earlier captures, and returns
+// the result. It also adds a discontinuity if the metadata store went back, or if sample contains
+// an outdated cached copy that the previous observation did not contain.
 func (h *historian) relate(sample *Sample) statediff.Continuity {
 	stamp := sample.ownStamp()
 	continuity := h.lineage.Add(stamp)
@@ -309,14 +324,16 @@ func (h *historian) relate(sample *Sample) statediff.Continuity {
 // maxZoneOffset is the largest difference between a local time and UTC.
 const maxZoneOffset = 14 * hour
 
-// doubtOrder records how the names of two captures can explain that after seems to go back behind
-// before. own is the previous capture that is named like after. Either may be nil. isRestore is
-// true if the report speaks of a restore. The order stays as it is, because that restore may be
-// real.
+// doubtOrder is called when the capture after contains older metadata than the capture before. It
+// records the harmless explanations that their names allow, in c.MayBeLocal and c.MayBeCopy. It
+// does not reorder the captures, because the restore may be real.
+//
+// own is the last earlier capture with the same naming as after. before and own may be nil.
+// isRestore is true if the report presents the older metadata as a restore.
 func (c *CaptureSummary) doubtOrder(before, after, own *Sample, isRestore bool) {
 	isFallInOwnSeries := own != nil && (own == before || after.hasOlderDocumentThan(own))
 	if before == nil || after.pattern != "" && isFallInOwnSeries {
-		return // the captures of one job have one clock and one cluster
+		return // one recurring job uses one clock and one cluster
 	}
 	isClose := before.isDated() && after.isDated() && after.taken.Earliest-before.taken.Latest <= maxZoneOffset
 	for _, s := range []*Sample{after, before} {
@@ -329,9 +346,13 @@ func (c *CaptureSummary) doubtOrder(before, after, own *Sample, isRestore bool) 
 	}
 }
 
-// forgetLostHistory prepares for restored, the first capture after a restore, and those that
-// follow. They can reuse the index of a trimmed segment, but not for one with an absent member.
-// They can also observe service, even if their versions never catch up.
+// forgetLostHistory discards what a restore has invalidated. restored is the first capture after
+// the restore.
+//
+// The restored cluster can reuse the index of a trimmed segment, so trimmed segments are forgotten,
+// except those that have an absent member in restored. The sightings of errors about availability
+// lose their versions, so that a later capture can end these errors even if its versions never
+// catch up.
 func (h *historian) forgetLostHistory(restored *observation) {
 	h.trimmed = h.trimmed.Intersect(restored.state.AbsentMemberSegments())
 	for _, period := range h.open {
@@ -378,9 +399,9 @@ func (h *historian) addObservation(now *observation) {
 	h.recordHealthyTime(now)
 }
 
-// recordRestarts keeps in restartedIn, for each node and for anyNode, the number of the last
-// capture whose changes include a restart. Unlike a time, that also places the restart of an
-// undated capture.
+// recordRestarts updates h.restartedIn, which maps each node to the number of the last capture that
+// showed a restart of that node. The key anyNode is updated for every restart. Capture numbers are
+// used instead of times, because a capture may be undated.
 func (h *historian) recordRestarts(now *observation, changes []Event) {
 	for i := range changes {
 		if e := &changes[i]; e.transition == restarted {
@@ -389,15 +410,17 @@ func (h *historian) recordRestarts(now *observation, changes []Event) {
 	}
 }
 
-// canBeBaseline reports whether changes are counted up to now, and then from it. A stale capture is
-// skipped, and so is an incomplete one after a complete one: their neighbours are compared instead.
+// canBeBaseline reports whether now is compared with the previous observation, and then takes its
+// place. A stale capture is skipped, and so is an incomplete capture after a complete one. The
+// captures on either side are compared instead.
 func (h *historian) canBeBaseline(now *observation) bool {
 	isLessComplete := h.previous.isChecked() && !now.isChecked()
 	return !now.isStale() && !isLessComplete
 }
 
-// keepAsWitness keeps now, if it is complete and current, to show that later errors had not begun
-// yet. It replaces the witness that has the same kind of evidence.
+// keepAsWitness adds now to h.witnesses if it was checked completely and is not stale. A witness
+// proves that an error which appears later had not begun yet. now replaces any witness with the
+// same kind of evidence.
 func (h *historian) keepAsWitness(now *observation) {
 	if now.isChecked() && !now.isStale() {
 		h.witnesses = append(slices.DeleteFunc(h.witnesses, now.hasSameEvidenceAs), now)
@@ -405,8 +428,9 @@ func (h *historian) keepAsWitness(now *observation) {
 	}
 }
 
-// recordHealthyTime adds the time of now to served if the cluster was available, and also to intact
-// if no data was at risk. These times end the incidents that only server logs show.
+// recordHealthyTime appends the time of now to h.captured.served if the cluster was available, and
+// also to h.captured.intact if no data was at risk. Later stages use these times to end the
+// incidents that only server logs show.
 func (h *historian) recordHealthyTime(now *observation) {
 	wasAvailable := now.canEnd() && now.state.IsServing()
 	if !wasAvailable || !now.taken.isBounded() {
@@ -436,7 +460,8 @@ func (h *historian) lastFullCapture() *observation {
 	return h.lastWitness(func(o *observation) bool { return o.state.HasLiveState() })
 }
 
-// step is newStep with a cache.
+// step returns the difference between two observations. It caches the result while after is being
+// added.
 func (h *historian) step(before, after *observation) *step {
 	key := pair{before, after}
 	if h.steps[key] == nil {
@@ -454,23 +479,25 @@ func (h *historian) addEvents(events ...Event) {
 	}
 }
 
-// A discontinuity is a place where the input goes on with older metadata, with rewound logs, or with
-// another cluster.
+// A discontinuity is a point at which the input does not continue the earlier history: the metadata
+// is older than before, the replicated logs were rewound, or the cluster is a different one.
 type discontinuity struct {
 	statediff.Continuity
 	capture string // the name of the first capture after it; empty if server logs show it first
 	when    Window
-	// rewound has the logs that went back although no version fell. Continuity is then zero.
+	// rewound lists the replicated logs that went back although no metadata version decreased. If it
+	// is set, Continuity is zero.
 	rewound []cluster.LogID
 	// logged is restore.evidence if the server logs show a restore, and otherwise empty.
 	logged string
 	// replaced is the earlier of the two clusters if the input goes on with another one, or else nil.
 	replaced *clusterInputs
-	// undoes is set if the series returns to an earlier cluster. It is where that was replaced.
+	// undoes is set if the series returns to an earlier cluster. It points to the discontinuity at
+	// which that cluster was replaced.
 	undoes *discontinuity
 }
 
-// describe returns the discontinuity without a final full stop.
+// describe returns the text of the event for d, without a final period.
 func (d *discontinuity) describe() string {
 	switch {
 	case d.undoes != nil:
@@ -501,12 +528,14 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 	}
 }
 
-// isRewind reports whether the cluster itself went back. A fallen version alone does not prove that,
-// because an export may be outdated.
+// isRewind reports whether rewound logs or the server logs prove that the cluster itself went back
+// to an earlier state. A lower metadata version alone does not prove that, because an export may be
+// outdated.
 func (d *discontinuity) isRewind() bool { return len(d.rewound) > 0 || d.logged != "" }
 
-// dateByLogs gives d, a restore that captures show, the time and the evidence of the same restore in
-// the server logs, if they show it. That makes the two one incident. It returns d.
+// dateByLogs looks in the server logs for the restore d, which the captures show. If it finds one
+// in the same time, it copies the exact time and the evidence to d, so that the restore is reported
+// only once. It returns d.
 func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	restores := h.logs.restores
 	if d.when.Latest != 0 { // captures without dates are ordered by their versions, which a restore confuses
@@ -521,8 +550,9 @@ func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	return d
 }
 
-// addRewind adds a discontinuity, and returns true, if now has rewound logs that no fallen version
-// has revealed since the previous observation.
+// addRewind adds a discontinuity if some replicated logs went back between the previous observation
+// and now, and reports whether it did. It adds none if a lower metadata version has already
+// revealed a restore in that time.
 func (h *historian) addRewind(now *observation) bool {
 	if h.previous == nil || h.lastRestore > h.previous.number || !h.canBeBaseline(now) {
 		return false

@@ -14,14 +14,16 @@ type observation struct {
 	state *statediff.State
 	// taken is the time of the last of those captures that has been added.
 	taken Window
-	// number is the position of the last of those captures in the series, from 1.
+	// number is the position in the series of the last capture with this content, counted from 1.
 	number int
-	// continuity is its relation to the captures before it.
+	// continuity relates the metadata of this capture to that of the earlier captures.
 	continuity statediff.Continuity
-	// lagsInLogs is true if the capture overlaps an earlier one in time, and has newer nodes but older
-	// log metadata. It is then current in everything but its logs. Ordering such captures by their
-	// nodes loses the least: a node passes through states that one capture alone may show, whereas a
-	// chain keeps its segments.
+	// lagsInLogs is true if the capture overlaps an earlier one in time, and contains a newer nodes
+	// configuration but older log metadata. It then counts as current in everything but its log
+	// metadata.
+	//
+	// Overlapping captures are ordered by their nodes configurations because that loses the least: a
+	// node passes through states that only one capture may show, whereas a log keeps its segments.
 	lagsInLogs bool
 }
 
@@ -31,7 +33,8 @@ func newObservation(result *analyze.Result, taken Window) *observation {
 	return o
 }
 
-// seenAt records the time of a capture. modified_at narrows it, if it lies within that time.
+// seenAt sets o.taken to the time of another capture with this content. If the modified_at of the
+// nodes configuration lies within that time, it becomes the lower bound.
 func (o *observation) seenAt(taken Window) {
 	o.taken = Window{max(o.taken.Earliest, taken.Earliest), taken.Latest}
 	if modified := nodesModifiedAt(o.Snapshot); modified <= taken.interval().end() {
@@ -41,12 +44,16 @@ func (o *observation) seenAt(taken Window) {
 
 func (o *observation) isChecked() bool { return o != nil && o.state.Unchecked == nil }
 
-// isStale reports whether the metadata is older than that of the store, which was not restored.
+// isStale reports whether the capture contains outdated metadata: its versions are lower than those
+// of an earlier capture, but not because the metadata store was restored. A capture with lagsInLogs
+// is not stale.
 func (o *observation) isStale() bool {
 	return o.continuity.IsOlder() && !o.continuity.Has(statediff.OlderInStore) && !o.lagsInLogs
 }
 
-// canEnd reports whether the observation can be evidence of any repair.
+// canEnd reports whether the observation is good enough to show that an error or an incident has
+// ended: it was checked completely, and its metadata is not older than before, apart from
+// lagsInLogs.
 func (o *observation) canEnd() bool {
 	return o.isChecked() && (!o.continuity.IsOlder() || o.lagsInLogs)
 }
@@ -56,7 +63,9 @@ func (o *observation) showsLessThan(other *observation) bool {
 	return !o.state.HasLiveState() && other.state.HasLiveState()
 }
 
-// hasSameEvidenceAs reports whether two observations can tell about the same errors.
+// hasSameEvidenceAs reports whether two observations are able to show the same errors: they contain
+// the same kinds of document, leave the same rules undecided, and agree on whether the cluster is
+// serving.
 func (o *observation) hasSameEvidenceAs(other *observation) bool {
 	isEquallyDecided := func(a, b analyze.RuleResult) bool {
 		return (a.State == analyze.Undecided) == (b.State == analyze.Undecided)

@@ -12,7 +12,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A roster is what one capture shows of the nodes. Its lists are sorted.
+// A roster lists the nodes that one capture shows as registered, alive and dead. The analysis of
+// the server logs uses it. Its lists are sorted.
 type roster struct {
 	taken Window
 	// registered omits removed nodes. alive and dead are empty without live state.
@@ -21,7 +22,7 @@ type roster struct {
 
 func (r roster) startTime() Time { return r.taken.Earliest }
 
-// A rosterList has the rosters of the captures, in order.
+// A rosterList holds the rosters of the captures, sorted by time.
 type rosterList []roster
 
 // around returns the last roster before the given time and the first one after it, as far as they
@@ -75,7 +76,9 @@ func (h *historian) rememberNames(s *snapshots.Snapshot) {
 	}
 }
 
-// rememberRemovals updates removedBy.
+// rememberRemovals updates h.removedBy for the nodes that the server logs mention. It records the
+// time of now for a node that is newly removed, and deletes the entry of a node that is registered
+// again.
 func (h *historian) rememberRemovals(now *observation) {
 	for id := range h.logs.byNode {
 		switch captured := now.Snapshot.Nodes.Get(id); {
@@ -105,8 +108,9 @@ func (c *captureFacts) nameOf(id cluster.NodeID) text.Untrusted {
 	return ""
 }
 
-// label returns a node as "restate-3 (N4)", and "" for the id 0. If no capture has named the node
-// so far, it takes the name that the server logs show at the start of when.
+// label returns the display name of a node, such as "restate-3 (N4)", and "" for the id 0. If no
+// capture so far contains the node's name, it uses the name that the server logs show at the start
+// of the given window.
 func (h *historian) label(id cluster.NodeID, when Window) string {
 	logged := h.logs.node(id).holderAt(cmp.Or(when.Earliest, when.Latest)).name
 	return wording.If(id != 0, statediff.NodeLabel(id, cmp.Or(h.captured.nameOf(id), text.Untrusted(logged))))

@@ -23,22 +23,24 @@ import (
 // group and to sort them. Their content is read again through Check, a few captures at a time.
 type Series struct {
 	Samples []*Sample
-	// Check reads the named captures, runs the rules on them, and yields one result for each name,
-	// in order. A name may recur. None is that of a Sample.Repeat or an UnreadableSample.
+	// Check reads the named captures, runs the rules on them, and yields one result for each name, in
+	// order. A name may occur more than once. Check is never asked for the name of a sample that came
+	// from Sample.Repeat or UnreadableSample.
 	Check func(names []string) iter.Seq[Checked]
-	// Reconfigure applies the severities and suppressions of the named capture to a finding that
-	// only a comparison shows. It may be nil.
+	// Reconfigure applies the configured severities and suppressions for the named capture to f, a
+	// finding that only the comparison of two captures shows. It may be nil.
 	Reconfigure func(name string, f *lint.Finding)
 }
 
-// Checked is the result of the rules on one capture, or the reason why there is none.
+// Checked is the result of running the rules on one capture, or the error that prevented that.
 type Checked struct {
 	Name   string
 	Result *analyze.Result
 	Err    error
 }
 
-// onlyNode returns the node of a cluster that has no other node in any capture, or else 0.
+// onlyNode returns the id of the cluster's only node, if all captures together contain exactly one
+// registered node. Otherwise it returns 0.
 func (s Series) onlyNode() cluster.NodeID {
 	nodes := lists.SortedUnion(lists.Map(s.Samples, func(s *Sample) []cluster.NodeID { return s.nodes })...)
 	if len(nodes) != 1 {
@@ -50,33 +52,34 @@ func (s Series) onlyNode() cluster.NodeID {
 // A Sample is the place of one capture in a series.
 type Sample struct {
 	*content
-	// Argument is the position of the capture's path on the command line. It orders the captures
-	// whose times and versions are equal.
+	// Argument is the position of the capture's path on the command line. It decides the order of
+	// captures whose times and versions are equal.
 	Argument int
 
 	name string
 	naming
 	taken Window
-	// isRetried is true for an export that was read later than its name says. taken is the later
-	// time.
+	// isRetried is true for an export that was read later than the time in its name, because the
+	// export job had to retry. taken is then the later time. See redateRetries.
 	isRetried bool
 }
 
-// A naming is the form of the name of a capture. The captures of one recurring job share it.
+// A naming describes the form of a capture's name. All captures of one recurring job have the same
+// naming.
 type naming struct {
 	pattern    string // the name apart from its date; empty if it has no date
-	mayBeLocal bool   // the time of the capture is from a name without a time zone
+	mayBeLocal bool   // the time comes from a name without a time zone
 }
 
 // A content describes what a capture contains. Captures with the same files share it.
 type content struct {
 	source        string          // the name to pass to Series.Check
 	failure       string          // why the capture cannot be used, or empty
-	stamp         statediff.Stamp // with the name source
+	stamp         statediff.Stamp // its capture name is source; see Sample.ownStamp
 	versions      documentVersions
 	recorded      Window // when the capture itself says that it was taken
 	nodesModified Time
-	nodes         []cluster.NodeID // the first two that are not removed
+	nodes         []cluster.NodeID // the first two registered nodes, for Series.onlyNode
 	servers       []string         // see serverKeysOf
 	storeValues   [][]stores.Value // shared with the stores
 }
@@ -92,7 +95,8 @@ func NewSample(capture *evidence.Capture) *Sample {
 		nodesModified: nodesModifiedAt(capture.Snapshot),
 		servers:       serverKeysOf(capture.Snapshot),
 	}
-	contents.stamp.Name = strings.Clone(contents.stamp.Name) // the sample outlives the text of the capture
+	// Copy the name, so that the sample does not keep the text of the capture in memory.
+	contents.stamp.Name = strings.Clone(contents.stamp.Name)
 	if contents.recorded.IsExact() {
 		contents.recorded.Latest = max(contents.recorded.Latest, timeOf(capture.Origin.FinishedAt))
 	}
@@ -122,7 +126,8 @@ func (c *content) sample(name string) *Sample {
 	return s
 }
 
-// ownStamp returns the stamp of the content under the name of the sample.
+// ownStamp returns s.stamp, which samples with the same content share, adapted to this sample: with
+// its name and, for a retried export, its corrected time.
 func (s *Sample) ownStamp() statediff.Stamp {
 	stamp := s.stamp
 	stamp.Capture = s.name
@@ -160,7 +165,8 @@ func nodesModifiedAt(s *snapshots.Snapshot) Time {
 	return timeOf(at)
 }
 
-// compareSamples is a total order, in which an unknown time or version comes first.
+// compareSamples orders samples by time, then by the versions of their documents, then by their
+// position on the command line and by name. An unknown time or version comes first.
 func compareSamples(a, b *Sample) int {
 	return cmp.Or(
 		cmp.Compare(a.taken.Earliest, b.taken.Earliest),
@@ -172,8 +178,9 @@ func compareSamples(a, b *Sample) int {
 	)
 }
 
-// compareSharedVersions compares the versions that both captures show. If the metadata store did
-// not respond, a capture has at most those of the nodes and of the logs, from the cache of a node.
+// compareSharedVersions orders two captures by the versions of their documents, and ignores a
+// version that either capture lacks. If the metadata store did not respond, a capture contains at
+// most the versions of the nodes configuration and the log metadata, from the cache of a node.
 func compareSharedVersions(a, b *Sample) int {
 	compare := func(x, y cluster.Version) int {
 		if x == 0 || y == 0 {
@@ -204,7 +211,9 @@ func inOrder(samples []*Sample) []*Sample {
 	withTime, undated := lists.Split(sorted, (*Sample).isDated)
 	stored, others := lists.Split(undated, (*Sample).hasStoredVersions)
 	merged := insertByVersions(insertByVersions(others, stored), withTime)
-	var places []int // of the samples with versions: a failed capture does not keep its neighbours apart
+	// places holds the indexes of the samples with versions. Only these are swapped, so that a failed
+	// capture between two of them does not prevent their reordering.
+	var places []int
 	for i, s := range merged {
 		if !s.hasVersions() {
 			continue
@@ -217,7 +226,8 @@ func inOrder(samples []*Sample) []*Sample {
 	return merged
 }
 
-// insertByVersions merges the samples undated into series. Both must be in order.
+// insertByVersions returns series with the undated samples inserted where their versions belong.
+// Both lists must already be in order.
 func insertByVersions(undated, series []*Sample) []*Sample {
 	merged := make([]*Sample, 0, len(undated)+len(series))
 	for i, next := range series {
@@ -229,9 +239,9 @@ func insertByVersions(undated, series []*Sample) []*Sample {
 	return append(merged, undated...)
 }
 
-// belongsBefore reports whether the undated s precedes the non-empty rest of a series. It precedes
-// a dated capture unless the metadata shows that s is later, so that it cannot hide an ongoing
-// fault.
+// belongsBefore reports whether the undated sample s should be inserted before rest, the non-empty
+// remainder of a series. s goes before a dated capture unless its metadata shows that it is later,
+// so that an old, healthy capture cannot come last and hide an ongoing fault.
 func (s *Sample) belongsBefore(rest []*Sample) bool {
 	if !s.hasVersions() {
 		return true
@@ -249,12 +259,13 @@ func (s *Sample) belongsBefore(rest []*Sample) bool {
 
 func (s *Sample) hasVersions() bool { return s.stamp.Versions != statediff.Versions{} }
 
-// hasStoredVersions reports whether the capture read the nodes and the logs from the metadata
-// store.
+// hasStoredVersions reports whether the capture read both the nodes configuration and the log
+// metadata from the metadata store.
 func (s *Sample) hasStoredVersions() bool { return s.versions.nodes > 0 && s.versions.logs > 0 }
 
 // docs/export-metadata.sh retries for up to maxRetryTime, with pauses of retryPause, while the
-// metadata store has no leader. The name of such an export has the time of the first attempt.
+// metadata store has no leader. The name of such an export contains the time of the first attempt,
+// so its content can be newer than its name suggests.
 const (
 	retryPause   = 10 * second
 	maxRetryTime = minute
@@ -262,8 +273,8 @@ const (
 	maxRetryNeighbours = 64
 )
 
-// redateRetries replaces each export that was read later than its name says by a copy with the
-// later time. samples must be sorted by time.
+// redateRetries finds the exports that were read later than the time in their names, and replaces
+// each in samples by a copy with the later time. samples must be sorted by time.
 func redateRetries(samples []*Sample) {
 	var previous *Sample // the last one with versions
 	for i, s := range samples {
@@ -281,9 +292,12 @@ func redateRetries(samples []*Sample) {
 	}
 }
 
-// lateRead returns when the export s was read if it was retried: after its own modified_at, and
-// after the full captures that show a state between previous and s, but before the next capture
-// that is newer. previous may be nil. later are the samples that follow s.
+// lateRead estimates when the export s was really read, assuming that it was retried. That is after
+// its own modified_at, and after any full capture whose metadata lies between that of previous and
+// that of s. It is before the next capture with newer metadata.
+//
+// previous is the preceding sample, or nil, and later are the samples that follow s. The result is
+// zero if nothing gives a lower bound.
 func (s *Sample) lateRead(previous *Sample, later []*Sample) Window {
 	deadline := s.taken.Latest + maxRetryTime
 	var modified, overtaken Time
@@ -312,7 +326,8 @@ func (s *Sample) lateRead(previous *Sample, later []*Sample) Window {
 		overtaken = next.taken.Earliest
 	}
 	read := max(modified, overtaken)
-	if read < s.taken.Latest+timeTolerance { // one slow attempt
+	// A short delay means a single slow attempt, without a pause for a retry.
+	if read < s.taken.Latest+timeTolerance {
 		return exactly(read)
 	}
 	return Window{read, max(read, min(read+retryPause, deadline))}
@@ -322,9 +337,9 @@ func (s *Sample) hasOlderDocumentThan(other *Sample) bool {
 	return statediff.Relate(other.stamp, s.stamp).IsOlder()
 }
 
-// wasReadBefore reports whether two captures overlap in time, and the versions show that s is the
-// earlier one. A full capture reads its documents one after another, so each of the two can have one
-// older document. The nodes configuration then decides: see observation.lagsInLogs.
+// wasReadBefore reports whether s and other overlap in time, and their versions show that s was
+// read first. A full capture reads its documents one after another, so each of the two can contain
+// one older document. The nodes configuration then decides: see observation.lagsInLogs.
 func (s *Sample) wasReadBefore(other *Sample) bool {
 	ofOther := statediff.Relate(s.ownStamp(), other.ownStamp())
 	hasOnlyNewerLogs := ofOther.Has(statediff.OlderByOverlap) && s.stamp.Versions.Nodes < other.stamp.Versions.Nodes
@@ -332,8 +347,9 @@ func (s *Sample) wasReadBefore(other *Sample) bool {
 		(!ofOther.IsOlder() || hasOnlyNewerLogs)
 }
 
-// withoutLocalTimes returns samples, which are in order, without the times of the names that have no
-// time zone. Those names still order their captures, but not in relation to the other dated ones.
+// withoutLocalTimes returns a copy of samples in which every time that came from a name without a
+// time zone is cleared. samples must be in order. If no sample with a time remains, that order is
+// kept. Otherwise the samples are ordered again by inOrder.
 func withoutLocalTimes(samples []*Sample) []*Sample {
 	samples = lists.Map(samples, func(s *Sample) *Sample {
 		if s.mayBeLocal {
@@ -352,8 +368,9 @@ func withoutLocalTimes(samples []*Sample) []*Sample {
 // less than the offset of any time zone.
 const maxExportDelay = 10 * minute
 
-// findMisdated returns a sample whose name has no time zone, and a time that modified_at
-// contradicts, or nil. That happens if names are in local time. samples must be in order.
+// findMisdated returns a sample whose time comes from a name without a time zone, and contradicts
+// the modified_at of the nodes configuration. That happens if the names use local time instead of
+// UTC. It returns nil if there is no such sample. samples must be in order.
 func findMisdated(samples []*Sample) *Sample {
 	var newest *Sample // the last with the highest version of the nodes
 	for _, sample := range samples {

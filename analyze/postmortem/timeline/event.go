@@ -24,8 +24,8 @@ type Event struct {
 	Description string `json:"description"`
 	// Partitions lists the affected partitions or logs. It is empty for events of a node.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Effect describes the impact on partitions, or the errors that this one explains.
-	// CausedOutage is true if partitions became unavailable.
+	// Effect describes the impact of the event on partitions, or the errors that follow from its
+	// error. CausedOutage is true if partitions became unavailable.
 	Effect       string `json:"effect,omitempty"`
 	CausedOutage bool   `json:"caused_outage,omitempty"`
 	// Count is the number of occurrences between Time and LastTime.
@@ -36,36 +36,39 @@ type Event struct {
 	Error string `json:"error,omitempty"`
 	// IsDetail is true for an event of the captures that is routine, or follows from another.
 	IsDetail bool `json:"detail,omitempty"`
-	// IsRepeated is true for a detail that another event states too. It is never printed.
+	// IsRepeated is true if another event already states the same. Such an event is also a detail, and
+	// is never printed.
 	IsRepeated bool `json:"repeated,omitempty"`
-	// Brief replaces a Description that may be very long, unless it is empty or all is shown.
+	// Brief is a short replacement for a very long Description, or "". Reports print it unless they
+	// show all details.
 	Brief string `json:"-"`
-	// IsKey is true for those results of ListedEvents that a report prints by default.
+	// IsKey is true if a report prints the event by default. Only Timeline.ListedEvents sets it.
 	IsKey bool `json:"-"`
 
-	transition      transition   // of the node, in an event of the captures
+	transition      transition   // set for a change of a node that the captures show
 	isRoutineChange bool         // a step of draining a node, or a change that Restate makes by itself
 	isConclusion    bool         // a change of health, which follows from other changes
 	position        Time         // where an event of the captures is sorted
 	period          *ErrorPeriod // the error that the event belongs to, or nil
-	errorState      *errorState  // what the event says of that error, or nil
+	errorState      *errorState  // the title and causes of that error at this time, or nil
 	gapReason       string       // SeriesGap.Reason, if the event is a gap
 
-	ofSeveral      string           // Description for several nodes, or "" if that is the same
-	backAfter      Time             // the time until the node was ready, if the event is a plain restart
-	stalledFor     Time             // the length of the downtime, if the event is a short pause or late gossip
-	upgradedAt     Time             // when the node started with another release, if the event says so
+	ofSeveral      string           // the plural form of Description, or "" if it is the same
+	backAfter      Time             // for a plain restart, the time until the node was ready
+	stalledFor     Time             // for a short pause or late gossip, its length
+	upgradedAt     Time             // when the node started with another release, or 0
 	hasLostQuorum  bool             // the metadata store lost its quorum with this event
-	capturedEffect string           // the errors that captures show for this event of the server logs
+	capturedEffect string           // for a logged event, the effects that the captures add
 	reason         serverlog.Reason // of the failure, if the event is an episode of log messages
 	nodeNames      []string         // node names of all events merged into this one
-	nodes          []cluster.NodeID // their ids, sorted
+	nodes          []cluster.NodeID // the ids of these nodes, sorted
 }
 
-// describe sets Description for one node and for several.
+// describe sets Description to the singular form of the given phrase, and keeps the plural form for
+// the case that the event is merged with those of other nodes.
 func (e *Event) describe(what phrase) { e.Description, e.ofSeveral = what.one, what.many }
 
-// description returns Description for one node and for several.
+// description returns the singular and the plural form of Description.
 func (e *Event) description() phrase {
 	return phrase{e.Description, cmp.Or(e.ofSeveral, e.Description)}
 }
@@ -119,7 +122,7 @@ func (e *Event) Position() Time { return cmp.Or(e.Time, e.position) }
 
 func comparePositions(a, b Event) int { return cmp.Compare(a.Position(), b.Position()) }
 
-// moveTo sets the time of an event of the captures.
+// moveTo sets the Window of an event of the captures, and its Time if the window is exact.
 func (e *Event) moveTo(when Window) {
 	e.Window, e.position = when, cmp.Or(when.Latest, e.position)
 	if when.IsExact() {
@@ -127,8 +130,8 @@ func (e *Event) moveTo(when Window) {
 	}
 }
 
-// IsHarmful reports whether the event began an outage, began or changed an error, or may have lost
-// records.
+// IsHarmful reports whether the event began an outage, began or changed an error, may have lost
+// records, or is a restore or a replacement of the cluster.
 func (e Event) IsHarmful() bool {
 	return e.CausedOutage || e.isNewErrorState() || e.Kind == kindSealedEmpty || e.isDiscontinuity()
 }

@@ -11,24 +11,29 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// An Incident is one thing that went wrong, with one impact and one cause: an outage, an error that
-// no other error explains, a risk that only the health of a capture or a server log shows, older
-// metadata, or another cluster. Its Ending is Ongoing if the newest input shows it, Resolved if the
-// input shows its end, and otherwise Undecided: it was last seen at LastSeen.
+// An Incident is one thing that went wrong, with one impact and one cause. It is one of these:
+//   - an outage;
+//   - an error that no other error explains;
+//   - a risk to data that no error reports, but the health of a capture or a server log shows;
+//   - a return to older metadata, or the replacement of the cluster by another.
+//
+// Its Ending is Ongoing if the newest input shows the incident, and Resolved if the input shows its
+// end. Otherwise it is Undecided, and LastSeen is the last time at which the input shows it.
 type Incident struct {
 	Period
 	// Nodes are the nodes that caused the incident, and Partitions those that it affected. Both are
 	// sorted, and empty if they are unknown.
 	Nodes      []cluster.NodeID      `json:"nodes,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Errors has the fingerprints of the errors that show, cause or follow from the incident.
+	// Errors lists the fingerprints of the errors that are a symptom, a cause or an effect of the
+	// incident.
 	Errors []string `json:"errors,omitempty"`
 
 	errors []*ErrorPeriod // the periods of Errors, the most relevant first
-	// symptom replaces Title in the headline, unless it is empty. why then follows it, with the
-	// cause in complete sentences. details are the sentences below the headline.
+	// symptom, if it is not empty, replaces Title in the headline. why states the cause in complete
+	// sentences, and follows the symptom. details are the sentences below the headline.
 	symptom, why, details string
-	resolution            string           // ErrorPeriod.Resolution, if the incident is such an error
+	resolution            string           // ErrorPeriod.Resolution, if the incident is a single error
 	logged                *loggedOutage    // what the server logs show of an outage, or nil
 	down                  []cluster.NodeID // the nodes that were down when an outage was last seen
 	// causes are the errors of the captures that explain an outage, apart from dead nodes.
@@ -37,22 +42,26 @@ type Incident struct {
 	remaining []cluster.PartitionID
 	// firstExtent is the number of Partitions in the first capture that shows an outage.
 	firstExtent int
-	// restarted are the nodes that the captures show as restarted between the previous sighting of
-	// an outage and this one. If there are any, they include anyNode.
+	// restarted are the nodes that, according to the captures, restarted between the previous capture
+	// with an outage and this one. If the list is not empty, it also contains anyNode.
 	restarted []cluster.NodeID
-	// run is equal for outages between which no capture showed a recovery, and 0 without captures.
+	// run identifies a sequence of captured outages: two outages have the same run if no capture
+	// between them showed a recovery. It is 0 for an outage that only the server logs show.
 	run int
-	// hasLastingCause is true for an outage that a restart does not end.
+	// hasLastingCause is true for an outage that a restart cannot end: it is evident from the metadata
+	// alone, or replicas are ahead of their logs.
 	hasLastingCause bool
 	// precedesSelection is true if the incident was last seen before the selected time.
 	precedesSelection bool
-	// isRewind is true if rewound logs or the server logs prove a restore.
+	// isRewind is true if rewound replicated logs or the server logs prove a restore.
 	isRewind bool
 }
 
 // narrowAndListIncidents returns the incidents of all sources, the worst first. It omits those that
-// affect only partitions outside selection. It also narrows the times of t.Errors and of the
-// captured outages to the logged ones, as narrowAndJoinOutages describes.
+// affect only partitions outside selection.
+//
+// As a side effect, it narrows the times of t.Errors and of the captured outages to the times in
+// the server logs. See narrowAndJoinOutages.
 func (t *Timeline) narrowAndListIncidents(selection Selection) []*Incident {
 	incidents := slices.Concat(
 		t.narrowAndJoinOutages(selection),
@@ -73,7 +82,8 @@ func (t *Timeline) narrowAndListIncidents(selection Selection) []*Incident {
 	return incidents
 }
 
-// sortErrors sorts errors by the first of incidents that includes each, and then by relevance.
+// sortErrors sorts errors in place, in the order of the first incident that includes each error.
+// Ties are broken by compareErrors.
 func sortErrors(errors []*ErrorPeriod, incidents []*Incident) {
 	weight := make(map[*ErrorPeriod]int)
 	for i, incident := range slices.Backward(incidents) {
@@ -86,13 +96,16 @@ func sortErrors(errors []*ErrorPeriod, incidents []*Incident) {
 	})
 }
 
-// sameMoment is how far apart two inputs may be to show the same state. A full capture takes about
-// that long.
+// sameMoment is the largest difference in time at which two inputs still count as showing the same
+// state. A full capture takes about that long.
 const sameMoment = 10 * second
 
-// hasInputAfter reports whether a capture or a server log is newer than the last one that shows p.
-// The input of a cluster that may have replaced this one counts too: its servers no longer write to
-// the logs of this cluster, so the end of these logs does not show that p lasts.
+// hasInputAfter reports whether some capture or server log is newer than the last input that shows
+// p. If so, p is not known to be ongoing.
+//
+// For an outage, the input of a cluster that may have replaced this one counts too. After a
+// replacement, the servers no longer write to the logs of this cluster, so the end of these logs
+// does not show that the outage lasts.
 func (t *Timeline) hasInputAfter(p *Period) bool {
 	if p.Impact == ImpactOutage && p.LastSeen != 0 && t.succeededAt > p.LastSeen {
 		return true
@@ -103,7 +116,8 @@ func (t *Timeline) hasInputAfter(p *Period) bool {
 	return t.captured.newest > p.LastSeen+sameMoment || t.To > max(p.LastSeen+sameMoment, p.seen.Latest)
 }
 
-// errorIncidents returns an incident for each error that no outage and no other error accounts for.
+// errorIncidents returns an incident for each error that is neither a part of an outage nor the
+// effect of another error.
 func errorIncidents(errors []*ErrorPeriod) (incidents []*Incident) {
 	for _, p := range lists.Filter(errors, func(p *ErrorPeriod) bool { return p.standsAlone }) {
 		incident := &Incident{Period: p.Period, Partitions: p.partitions, details: p.describeEnding()}
@@ -118,7 +132,9 @@ func errorIncidents(errors []*ErrorPeriod) (incidents []*Incident) {
 		if p.Impact == ImpactOutage { // the error has outlasted its outage
 			incident.Impact = ImpactOther
 		}
-		if p.isAboutMember { // a loss at the same time may have another cause
+		// Blame the member only for a loss among its effects. Another loss at the same time may have
+		// another cause.
+		if p.isAboutMember {
 			incident.RecordsLost = slices.ContainsFunc(p.effects, func(e *ErrorPeriod) bool { return e.RecordsLost })
 		}
 		incidents = append(incidents, incident)
@@ -126,9 +142,12 @@ func errorIncidents(errors []*ErrorPeriod) (incidents []*Incident) {
 	return incidents
 }
 
-// addLoggedLosses adds to incidents the replicas that events show ahead of their logs: to the
-// incident in which captures show the same, or as one of their own. The server logs do not show a
-// repair, so only the captures with the times intact can end such an incident.
+// addLoggedLosses returns incidents, extended by the possible losses of records that the server
+// logs show: the events in which a replica was ahead of its log. Such an event is merged into an
+// incident in which the captures show the same loss, or else becomes a new incident.
+//
+// Server logs do not show a repair, so only a later capture without a risk to data can end a new
+// incident. intact lists the times of such captures.
 func addLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*Incident {
 	risks := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData && i.isLoss })
 	for _, e := range lists.Filter(events, func(e Event) bool { return e.reason == serverlog.ReasonAheadOfLog }) {
@@ -150,8 +169,9 @@ func addLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*
 	return incidents
 }
 
-// addLostDisks adds each of lostDisks to incidents, or dates the incident in which captures show
-// the same risk.
+// addLostDisks returns incidents with the given lostDisks, which the server logs show, appended. If
+// the captures already show a risk to data for the same node and time, it narrows the beginning of
+// that incident instead.
 func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 	captured := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData })
 	for _, lost := range lostDisks {
@@ -168,8 +188,8 @@ func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 	return incidents
 }
 
-// endBy ends the incident with the first of the captures that began after the time lastSeen, if
-// any.
+// endBy marks the incident as Resolved if one of the given healthy captures began after lastSeen.
+// The end then lies between lastSeen and the first such capture.
 func (i *Incident) endBy(captures []Window, lastSeen Time) {
 	if later := startingBetween(captures, lastSeen+1, endOfTime); len(later) > 0 {
 		i.Ending, i.Ended = Resolved, Window{lastSeen, later[0].Latest}
@@ -181,8 +201,9 @@ func intersects[T cmp.Ordered](a, b []T) bool {
 	return slices.ContainsFunc(a, func(element T) bool { return lists.HasSorted(b, element) })
 }
 
-// discontinuityIncidents returns the restores and the replacements. A restore is over once it is
-// done, but the data of a replaced cluster is not served until that cluster returns.
+// discontinuityIncidents returns an incident for each restore and each replacement of the cluster.
+// A restore is Resolved at once. A replacement is Ongoing until the replaced cluster returns,
+// because its data is not served meanwhile.
 func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Incident) {
 	replacements := make(map[*discontinuity]*Incident)
 	for _, d := range discontinuities {
@@ -210,8 +231,8 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 	return incidents
 }
 
-// isBrief reports whether the incident is an outage that the input shows as no longer than a
-// failover.
+// isBrief reports whether the incident is an outage that, as far as the input shows, was shorter
+// than minNotableOutage, like an ordinary failover.
 func (i *Incident) isBrief() bool {
 	if i.isDatedByLogs() && len(i.errors) == 0 {
 		return i.HasEnded() && max(i.Certain().length(), i.possible().length()) < minNotableOutage
@@ -219,7 +240,7 @@ func (i *Incident) isBrief() bool {
 	return i.Impact == ImpactOutage && i.possible().isBounded() && i.possible().length() < minNotableOutage
 }
 
-// A rank is a class of incidents.
+// A rank is the severity class of an incident, by which reports sort the incidents.
 type rank int
 
 // The ranks, the worst first.
@@ -229,7 +250,7 @@ const (
 	rankOngoing
 	rankLastSeen
 	rankRewind      // a proven restore, which has probably lost writes
-	rankEndedHarm   // an outage or a risk
+	rankEndedHarm   // an outage or a risk to data that has ended
 	rankSeenEarlier // last seen before the selected time
 	rankEndedError
 	rankBrief
@@ -263,8 +284,8 @@ func (i *Incident) rank() rank {
 	return rankEndedError
 }
 
-// worstFirst orders incidents by their rank. Of those that were last seen, the latest comes first,
-// and of those that have ended, the longest.
+// worstFirst orders incidents by their rank. Among incidents with an undecided end, the one that
+// was seen last comes first. Among outages and risks that have ended, the longest comes first.
 func worstFirst(a, b *Incident) int {
 	order := cmp.Compare(a.rank(), b.rank())
 	switch a.rank() {
@@ -283,7 +304,9 @@ func worstFirst(a, b *Incident) int {
 	)
 }
 
-// compareErrors orders the errors of one incident: the harm, then causes before their effects.
+// compareErrors orders the errors of one incident by relevance. It puts unsuppressed errors first,
+// then those that do harm to availability or data, then root causes, then errors about absent
+// members.
 func compareErrors(a, b *ErrorPeriod) int {
 	return cmp.Or(
 		trueFirst(!a.Suppressed, !b.Suppressed),

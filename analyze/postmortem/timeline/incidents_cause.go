@@ -26,7 +26,8 @@ const (
 	Unreachable Cause = "unreachable"
 )
 
-// A phrase is a predicate for one node, and for several.
+// A phrase is a verb phrase in its singular and its plural form, such as "was unreachable" and
+// "were unreachable".
 type phrase struct{ one, many string }
 
 // causePhrases maps each cause to the phrase that follows the names of the nodes in an event.
@@ -52,14 +53,15 @@ func (c Cause) ProcessSurvives() bool {
 	return c == Paused || c == Isolated || c == Slow || c == Unreachable
 }
 
-// mayCauseOutage reports whether describeCause may name the event.
+// mayCauseOutage reports whether the event is of a kind that describeCause can present as the cause
+// of an outage, such as a failed start or a broken link.
 func (e Event) mayCauseOutage() bool {
 	kinds := []string{kindStartFailed, kindBrokenLink, kindNoSpareLogServer, kindMigration}
 	return e.reason.IsRejectedWrite() || slices.Contains(kinds, e.Kind) && !e.reason.IsContention()
 }
 
-// describeCause returns a sentence without a full stop that states the cause of an outage. suspects
-// are the events that mayCauseOutage.
+// describeCause returns a sentence, without a final period, that states the cause of the given
+// outage. suspects are the events for which mayCauseOutage is true.
 func (t *Timeline) describeCause(worst *loggedOutage, suspects []Event) string {
 	span, downtimes := worst.Interval, worst.causes
 	wereNodesBackSoon := lists.All(downtimes, func(d Downtime) bool { return d.length() <= briefDowntime })
@@ -68,7 +70,7 @@ func (t *Timeline) describeCause(worst *loggedOutage, suspects []Event) string {
 		keepsFailing := e.Kind == kindStartFailed && e.LastTime-e.Time >= briefDowntime && wereNodesBackSoon
 		switch {
 		case e.Node != 0 || !span.overlaps(e.span()) || !worst.isConcernedBy(&e):
-		// Whatever began the outage, such an error keeps it going.
+		// The errors in the following cases keep an outage going, whatever began it.
 		case keepsFailing && len(e.Partitions) == 0:
 			return e.Description // it begins with the name of a server
 		case keepsFailing && len(downtimes) > 0, failsPermanently && len(downtimes) > 0:
@@ -96,7 +98,8 @@ func (t *Timeline) describeCause(worst *loggedOutage, suspects []Event) string {
 	return cause
 }
 
-// describeTrigger returns a clause on what began an outage.
+// describeTrigger returns a clause that states what began the given outage, such as "n1 crashed".
+// suspects is as for describeCause.
 func (t *Timeline) describeTrigger(worst *loggedOutage, suspects []Event) string {
 	span, downtimes := worst.Interval, worst.causes
 	brokenLink := worst.findCause(suspects, kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance})
@@ -117,8 +120,8 @@ func (t *Timeline) describeTrigger(worst *loggedOutage, suspects []Event) string
 	return wording.Capitalize(span.Explanation)
 }
 
-// findCause returns the first of suspects that has the given kind, overlaps during and concerns
-// the outage o, or nil.
+// findCause returns the first event in suspects that has the given kind, overlaps the given
+// interval, and is relevant to the outage o. It returns nil if there is none.
 func (o *loggedOutage) findCause(suspects []Event, kind string, during Interval) *Event {
 	for i := range suspects {
 		if e := &suspects[i]; e.Kind == kind && during.overlaps(e.span()) && o.isConcernedBy(e) {
@@ -175,7 +178,7 @@ func (f nodeFailures) hasNode(name string) bool {
 	return slices.ContainsFunc(f, func(d Downtime) bool { return d.name == name })
 }
 
-// describeSpread returns a phrase, with a leading space, on how far apart the nodes failed.
+// describeSpread returns how far apart the nodes failed, as " within 10 s" or " at the same time".
 func (f nodeFailures) describeSpread() string {
 	spread := f[len(f)-1].From - f[0].From
 	if spread > timeTolerance && !slices.ContainsFunc(f, func(d Downtime) bool { return d.AtLeast }) {

@@ -9,10 +9,12 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A capture shows only that an error existed at one moment. This file narrows what the captures
-// show to the times in the server logs, and marks what both sources report.
+// A capture shows only that an error existed at one moment, whereas server logs give exact times.
+// This file narrows the times from the captures to those in the logs, and marks the events that
+// both sources report, so that they are printed once.
 
-// dateDeadNodes bounds each error node-dead by the logged downtimes of its node.
+// dateDeadNodes narrows the beginning and the end of each error of the rule node-dead to the
+// downtimes that the server logs show for its node.
 func (ns *nodeStates) dateDeadNodes(errors []*ErrorPeriod) {
 	for _, p := range errors {
 		if p.Rule != lint.RuleNodeDead || !p.seen.isBounded() {
@@ -33,8 +35,9 @@ func (ns *nodeStates) dateDeadNodes(errors []*ErrorPeriod) {
 	}
 }
 
-// mergeSources edits the events of the captures and the partitions of the server logs, so that each
-// agrees with what the other source shows of incidents.
+// mergeSources reconciles the two sources once the incidents are known. It gives the events of
+// errors their narrowed times, marks partitions as unknown where only captures show an outage, and
+// marks the events that both sources report.
 func (t *Timeline) mergeSources(incidents []*Incident) {
 	t.redateErrorEvents()
 	t.markUnobservedTimes(incidents)
@@ -53,7 +56,7 @@ func (t *Timeline) markRepeatedEvents(incidents []*Incident) {
 	for i := range t.MetadataChanges {
 		e := &t.MetadataChanges[i]
 		if e.Error != "" && e.period.isAboutService && isLogged[e.period] && !e.period.isStoreFault {
-			e.IsDetail = true // an event of the logs has the outage as its effect
+			e.IsDetail = true // a logged event already lists the outage as its effect
 		} else if at := logged.last(e.nodeEvent(), e.Window); at != 0 {
 			t.replaceByLogged(e, at)
 		}
@@ -61,8 +64,8 @@ func (t *Timeline) markRepeatedEvents(incidents []*Incident) {
 	t.markRepeatedReturns()
 }
 
-// replaceByLogged marks an event of the captures as repeated, and moves its effects to the event
-// that the server logs have for its node at the given time.
+// replaceByLogged marks an event of the captures as repeated, because the server logs contain the
+// same event at the given time. It copies the effects of the captured event to the logged one.
 func (t *Timeline) replaceByLogged(captured *Event, at Time) {
 	captured.markRepeated()
 	logged := startingBetween(t.Events, at, at+1)
@@ -71,7 +74,8 @@ func (t *Timeline) replaceByLogged(captured *Event, at Time) {
 	}
 }
 
-// loggedTransitions has the transitions of the events of the server logs, apart from downtimes.
+// loggedTransitions maps the kinds of logged event to the transitions that captures show for them.
+// Downtimes are handled separately, in loggedNodeEvents.
 var loggedTransitions = map[string]transition{
 	kindJoined: joined, kindAddressChanged: changedAddress, kindLeftMetadataStore: leftMetadataStore,
 }
@@ -83,7 +87,8 @@ type nodeEvent struct {
 
 func (e *Event) nodeEvent() nodeEvent { return nodeEvent{cluster.NodeID(e.Node), e.transition} }
 
-// nodeEventTimes has the times at which each event happened, in ascending order.
+// nodeEventTimes maps each transition of each node to the times at which it happened, in ascending
+// order.
 type nodeEventTimes map[nodeEvent][]Time
 
 func (times nodeEventTimes) add(node cluster.NodeID, what transition, at Time) {
@@ -92,8 +97,9 @@ func (times nodeEventTimes) add(node cluster.NodeID, what transition, at Time) {
 	}
 }
 
-// last returns the last time at which the event happened in the window, or 0. A node logs its start
-// before it registers, and its peers notice a failure later, so the time may be slightly earlier.
+// last returns the last time at which the given event happened within the window during, or 0. It
+// also accepts a time slightly before the window, because captures show an event late: a node logs
+// its start before it registers, and its peers take a while to notice a failure.
 func (times nodeEventTimes) last(event nodeEvent, during Window) Time {
 	list := times[event]
 	end := sort.Search(len(list), func(i int) bool { return list[i] > during.Latest+second })
@@ -103,8 +109,9 @@ func (times nodeEventTimes) last(event nodeEvent, during Window) Time {
 	return list[end-1]
 }
 
-// loggedNodeEvents returns the transitions that the server logs show. A start is also listed at the
-// time of its registration, which is what captures show, and which can be many seconds later.
+// loggedNodeEvents returns the times of the transitions that the server logs show. A start is
+// listed a second time, at the moment when the node registered its new generation. Captures show
+// only that moment, which can be many seconds later.
 func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	times := make(nodeEventTimes)
 	addWithRegistration := func(node cluster.NodeID, what transition, at Time) {
@@ -128,8 +135,8 @@ func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	return times
 }
 
-// markRepeatedReturns marks the return of a node as repeated if the captures show its restart, which
-// exports and modified_at date more exactly.
+// markRepeatedReturns marks the event that a node is alive again as repeated, if the captures also
+// show that the node restarted then. Exports and modified_at date the restart more exactly.
 func (t *Timeline) markRepeatedReturns() {
 	restarts := make(nodeEventTimes)
 	for _, e := range t.MetadataChanges {
@@ -150,7 +157,8 @@ func (e *Event) markRepeated() {
 	e.IsDetail = true
 }
 
-// redateErrorEvents gives the events of errors the times to which the server logs narrowed them.
+// redateErrorEvents updates the events of errors after the server logs have narrowed the times of
+// these errors. It drops the "undecided" event of an error whose end is now known.
 func (t *Timeline) redateErrorEvents() {
 	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
 		return e.Kind == kindErrorUndecided && e.period.HasEnded()
@@ -168,8 +176,9 @@ func (t *Timeline) redateErrorEvents() {
 	slices.SortStableFunc(t.MetadataChanges, comparePositions)
 }
 
-// markUnobservedTimes marks the state of the partitions as unknown in the time in which their
-// outage may already have begun, and during an outage in which only captures include them.
+// markUnobservedTimes adds to Partition.Unknown the times in which the server logs show no outage,
+// but there may have been one. These are the time before a logged outage whose start is uncertain,
+// and any outage of the partition that only the captures show.
 func (t *Timeline) markUnobservedTimes(incidents []*Incident) {
 	unobserved := t.capturedOnlyOutages(incidents)
 	for _, i := range incidents {
@@ -185,8 +194,9 @@ func (t *Timeline) markUnobservedTimes(incidents []*Incident) {
 	}
 }
 
-// capturedOnlyOutages returns, for each partition, the sorted times of the outages within the
-// server logs in which only captures show that partition as unavailable.
+// capturedOnlyOutages returns, for each partition, the sorted intervals in which captures show it
+// as unavailable and the server logs do not. It considers only outages that overlap the time of the
+// logs.
 func (t *Timeline) capturedOnlyOutages(incidents []*Incident) map[cluster.PartitionID][]Interval {
 	spans := make(map[cluster.PartitionID][]Interval)
 	for _, i := range incidents {

@@ -12,10 +12,12 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// narrowAndJoinOutages joins the outages of the server logs with those of the captures, in order.
-// It narrows, in place, each of t.captured.outages that a logged outage includes, and the errors
-// that belong to a logged outage. Select relies on that: the narrower times remain when it removes
-// the partitions whose logs gave them.
+// narrowAndJoinOutages returns one incident for each outage, in the order of time. It merges the
+// logged outages and the captured ones that describe the same outage.
+//
+// As a side effect, it narrows the times of each entry of t.captured.outages that a logged outage
+// includes, and of the errors that belong to a logged outage. Select relies on that: the narrower
+// times remain even after it has removed the partitions whose messages supplied them.
 func (t *Timeline) narrowAndJoinOutages(selection Selection) (incidents []*Incident) {
 	logged := t.loggedOutages()
 	var captured []*Incident
@@ -25,8 +27,8 @@ func (t *Timeline) narrowAndJoinOutages(selection Selection) (incidents []*Incid
 			same.errors = uniteErrors(same.errors, sighting.errors)
 			same.Partitions = lists.SortedUnion(same.Partitions,
 				lists.Filter(sighting.Partitions, selection.includesPartition))
-			// The server logs have their own words for a cause, but do not show the removal of a
-			// node.
+			// The server logs describe the cause themselves, but do not show the removal of a node. So keep
+			// the captured causes that are about nodes.
 			ofNodes := lists.Filter(sighting.causes, func(p *ErrorPeriod) bool { return p.Node != 0 })
 			same.causes = uniteErrors(same.causes, ofNodes)
 			same.Began.Latest = min(same.Began.Latest, max(same.Began.Earliest, sighting.seen.Latest))
@@ -62,8 +64,9 @@ func (t *Timeline) narrowAndJoinOutages(selection Selection) (incidents []*Incid
 
 func (i *Incident) startTime() Time { return i.seen.Earliest }
 
-// boundBy narrows the captured outage i to the logged one that includes it. These bounds remain if
-// Select keeps only partitions whose failure is not logged.
+// boundBy narrows the beginning and the end of the captured outage i to those of the logged outage
+// that includes it. These bounds remain even if Select keeps only partitions whose failure is not
+// logged.
 func (i *Incident) boundBy(logged *Incident) {
 	i.Began = i.Began.narrowedTo(Window{Earliest: logged.Began.Earliest})
 	if logged.HasEnded() {
@@ -71,8 +74,8 @@ func (i *Incident) boundBy(logged *Incident) {
 	}
 }
 
-// findLogged returns the one of the logged outages that accounts for all that a capture shows, or
-// nil.
+// findLogged returns the logged outage that fully accounts for sighting, the outage in one capture.
+// It returns nil if there is none. logged must be sorted by time.
 func (t *Timeline) findLogged(sighting *Incident, logged []*Incident) *Incident {
 	count := countBefore(logged, sighting.seen.Latest+second)
 	if count < len(logged) && logged[count].isUnobservedAt(sighting.seen.Earliest) {
@@ -91,20 +94,23 @@ func (t *Timeline) findLogged(sighting *Incident, logged []*Incident) *Incident 
 	return nil
 }
 
-// showsRecoveryOfAll reports whether the input has all logs during o, and these leave no partition
-// in doubt after its end, if it has one.
+// showsRecoveryOfAll reports whether the input contains the logs of all nodes during the outage o
+// and, if o has ended, these logs show the state of every partition just after its end.
 func (t *Timeline) showsRecoveryOfAll(o *loggedOutage) bool {
 	return t.logged.hasAllLogs(o.Interval) && (o.To == 0 || t.showsAllPartitions(o.To+2*timeTolerance))
 }
 
-// isUnobservedAt reports whether the logged outage began with the unobserved crash of all nodes,
-// which had written their last lines by the given time.
+// isUnobservedAt reports whether the logged outage i may already have begun at the given time,
+// although the logs show it only later. That is so if all nodes crashed without a witness, and had
+// written their last lines by that time.
 func (i *Incident) isUnobservedAt(at Time) bool {
 	return i.logged.isTotal() && earliestBeginning(i.logged.causes) != 0 && i.Began.Earliest < at
 }
 
-// afterLoggedRecovery returns sighting with a start after the last of the logged outages before it.
-// The logs are not believed if they claim that all partitions were available during the capture.
+// afterLoggedRecovery returns a copy of the captured outage sighting, whose earliest start is moved
+// to the end of the preceding logged outage, if the logs show that end exactly. The start stays as
+// it is if the logs claim that all partitions were available during the capture, because they are
+// then not reliable.
 func (t *Timeline) afterLoggedRecovery(sighting Incident, logged []*Incident) *Incident {
 	at := sighting.seen.Earliest
 	isContradicted := at <= t.To && t.showsAllPartitions(at)
@@ -116,8 +122,9 @@ func (t *Timeline) afterLoggedRecovery(sighting Incident, logged []*Incident) *I
 	return &sighting
 }
 
-// isContinuedBy reports whether next, which was first seen later, is the same outage as i: it
-// follows at once, or nothing shows a recovery in between and the cause is the same.
+// isContinuedBy reports whether next, which was first seen later, is the same outage as i. That is
+// so if next follows at once, or if nothing shows a recovery in between and the cause is the same.
+// restarts is the result of Timeline.restartTimes.
 func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 	hasRestarted := func(id cluster.NodeID) bool {
 		return i.logged == nil && slices.Contains(next.restarted, id) ||
@@ -126,7 +133,7 @@ func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 	isSameFault := i.hasLastingCause && next.hasLastingCause
 	isDated := i.seen.isBounded() && next.seen.isBounded()
 	switch {
-	case i.run != 0 && next.run != 0 && i.run != next.run: // a capture observed service
+	case i.run != 0 && next.run != 0 && i.run != next.run: // a capture in between showed a recovery
 		return false
 	case i.logged != nil && next.logged != nil:
 		return next.seen.Earliest <= i.seen.Latest
@@ -139,8 +146,8 @@ func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 	case isDated && next.isRecoveryFrom(i):
 		return true
 	case len(i.down) > 0 || len(next.Nodes) > 0:
-		// A restart separates them, unless some nodes have returned and the others keep the outage
-		// going.
+		// A restart separates the two outages, unless only some nodes have returned, and the others keep
+		// the outage going.
 		returned, stillDown := lists.Split(i.down, hasRestarted)
 		isRemainder := len(returned) > 0 && lists.IsSubset(next.Nodes, stillDown)
 		return intersects(stillDown, next.Nodes) && (isSameFault || isRemainder || !hasRestarted(anyNode))
@@ -148,8 +155,9 @@ func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 	return isSameFault || !hasRestarted(anyNode)
 }
 
-// isRecoveryFrom reports whether the captured outage i is what remains of earlier soon after its
-// nodes have returned. A log stays unwritable until its sequencer retries.
+// isRecoveryFrom reports whether the captured outage i is only the aftermath of the outage earlier,
+// whose nodes have just returned: i follows within a minute, has no cause of its own, and affects
+// no further partitions. A replicated log stays unwritable until its sequencer retries.
 func (i *Incident) isRecoveryFrom(earlier *Incident) bool {
 	hasOwnCause := i.logged != nil || len(i.Nodes) > 0 || i.hasLastingCause
 	hasSpread := len(lists.SortedUnion(earlier.Partitions, i.Partitions)) > len(earlier.Partitions)
@@ -166,7 +174,8 @@ func (i *Incident) join(next *Incident) {
 	i.Partitions = lists.SortedUnion(i.Partitions, next.Partitions)
 	i.logged = i.logged.followedBy(next.logged)
 	i.causes = uniteErrors(i.causes, next.causes)
-	if next.logged != nil && i.Began.contains(next.Began.Latest) { // it began while a capture ran
+	// The logs may give the exact start of an outage that began while a capture was running.
+	if next.logged != nil && i.Began.contains(next.Began.Latest) {
 		i.Began.Latest = max(i.Began.Earliest, min(i.Began.Latest, next.Began.Latest))
 	}
 	i.run = max(i.run, next.run)
@@ -182,7 +191,8 @@ func (i *Incident) join(next *Incident) {
 	i.seen.Latest = max(i.seen.Latest, next.seen.Latest)
 }
 
-// uniteErrors returns periods, followed by those of more that it lacks. It changes neither list.
+// uniteErrors returns periods, followed by the elements of more that periods does not contain. It
+// modifies neither argument.
 func uniteErrors(periods, more []*ErrorPeriod) []*ErrorPeriod {
 	return append(slices.Clip(periods), lists.Without(more, periods)...)
 }
@@ -193,19 +203,21 @@ func (i *Incident) isDatedByLogs() bool {
 	return i.isEndLogged() && len(i.logged.parts) > 0 && i.Began == exactly(i.logged.From) && i.SeenAt == nil
 }
 
-// isEndLogged reports whether the server logs show the outage up to its end, or to that of the
-// input.
+// isEndLogged reports whether the server logs show the outage until it ends, or until the input
+// ends.
 func (i *Incident) isEndLogged() bool {
 	return i.logged != nil && !i.logged.hasOpenEnd() && i.logged.To == i.Ended.Earliest && i.Ending != Undecided
 }
 
-// maxNamedCauses limits the errors that the title of an outage names. The events have all.
+// maxNamedCauses limits the errors that the title of an outage mentions. The list of events
+// contains all of them.
 const maxNamedCauses = 2
 
 func (i *Incident) namedCauses() []*ErrorPeriod { return i.causes[:min(len(i.causes), maxNamedCauses)] }
 
-// nameOutage sets the title of an outage to its partitions and its cause, or adds that the cause is
-// unknown. suspects are the events that mayCauseOutage.
+// nameOutage sets the Title of the outage i, and the texts for the headline. They state the
+// affected partitions and the cause, or that the cause is unknown. suspects are the events for
+// which mayCauseOutage is true.
 func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 	subject, count := t.describeSubject(i.Partitions, i)
 	causes := lists.Map(i.namedCauses(), func(p *ErrorPeriod) string { return p.Title })
@@ -226,7 +238,8 @@ func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 			" remained unavailable"
 	}
 	store := lists.FindFirst(i.errors, func(p *ErrorPeriod) bool { return p.isStoreFault })
-	if store != nil && (i.logged != nil || store != i.errors[0]) { // otherwise it is the symptom
+	// If the fault of the store is the first error of a captured outage, it is already the symptom.
+	if store != nil && (i.logged != nil || store != i.errors[0]) {
 		causes = append(causes, store.Title)
 	}
 	if len(causes) > 0 {
@@ -242,18 +255,20 @@ func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 		}
 	}
 	if i.logged.isTotal() && len(i.Partitions) != t.partitionCount(i.logged.From) && !t.hasSelectedPartitions() {
-		i.Partitions = nil // the input may not name them all
+		i.Partitions = nil // all partitions stopped, and the list may be incomplete
 	}
 }
 
-// hasShrunk reports whether the last capture of a lasting outage shows only some of its partitions.
+// hasShrunk reports whether the outage has not ended, and only some of its partitions were still
+// unavailable in the last capture that shows it.
 func (i *Incident) hasShrunk() bool {
 	return !i.HasEnded() && len(i.remaining) > 0 && len(i.remaining) < len(i.Partitions)
 }
 
 func (t *Timeline) hasSelectedPartitions() bool { return len(t.Partitions) < t.logged.totalPartitions }
 
-// capturedLabels returns the labels that the nodes ids had in the captures that show the outage i.
+// capturedLabels returns the display names of the given nodes, as they were in the captures that
+// show the outage i.
 func (t *Timeline) capturedLabels(i *Incident, ids []cluster.NodeID) []string {
 	return lists.Map(ids, func(id cluster.NodeID) string {
 		if p := lists.FindFirst(i.errors, func(p *ErrorPeriod) bool { return p.nodeID() == id }); p != nil {
@@ -263,14 +278,16 @@ func (t *Timeline) capturedLabels(i *Incident, ids []cluster.NodeID) []string {
 	})
 }
 
-// describeUnobservedStart returns a sentence if an outage began with a crash that nothing dates.
+// describeUnobservedStart returns the remark that no log shows the time of the crash, if the outage
+// began with such a crash. Otherwise it returns "".
 func (i *Incident) describeUnobservedStart() string {
 	isUnobserved := i.logged != nil && earliestBeginning(i.logged.causes) != 0
 	return wording.If(isUnobserved, "No log shows the time of the crash.")
 }
 
-// describeRemainder returns a sentence on what the last capture of a lasting outage shows, or "" if
-// that is the whole outage.
+// describeRemainder returns a sentence that states which partitions and nodes were still affected
+// in the last capture that shows the outage i. It returns "" if the outage has ended, or if they
+// are the same as for the whole outage.
 func (t *Timeline) describeRemainder(i *Incident) string {
 	isUnchanged := slices.Equal(i.remaining, i.Partitions) && slices.Equal(i.down, i.Nodes)
 	if i.HasEnded() || len(i.remaining) == 0 || isUnchanged {
@@ -282,13 +299,14 @@ func (t *Timeline) describeRemainder(i *Incident) string {
 		wording.Plural(len(i.remaining), " was", " were") + " still unavailable" + down + "."
 }
 
-// dateOutageErrors bounds the errors about availability by their outage i, if the logs show it.
+// dateOutageErrors narrows the times of the errors about availability that belong to the outage i,
+// if the server logs show that outage.
 func (t *Timeline) dateOutageErrors(i *Incident) {
 	if i.logged == nil {
 		return
 	}
 	// Partitions can serve for a while without a metadata quorum, or without a log that they do not
-	// write to. So such an error may be as old as the last failure of a node.
+	// write to. So an error may have begun before the outage, as early as the last failure of a node.
 	span := i.possible().interval()
 	var lastFailure Window
 	for _, p := range i.errors {
@@ -314,10 +332,12 @@ func (t *Timeline) dateOutageErrors(i *Incident) {
 	}
 }
 
-// anyNode stands for all nodes in the result of restartTimes.
+// anyNode is the key under which restartTimes and historian.restartedIn record the restart of any
+// node.
 const anyNode cluster.NodeID = 0
 
-// restartTimes returns when nodes restarted or, if only captures show it, by when they had.
+// restartTimes returns the times at which each node restarted, and all these times under the key
+// anyNode. For a restart that only captures show, it uses the latest possible time.
 func (t *Timeline) restartTimes() nodeEventTimes {
 	logged, times := t.loggedNodeEvents(), make(nodeEventTimes)
 	add := func(node cluster.NodeID, at Time) {

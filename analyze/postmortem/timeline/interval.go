@@ -36,22 +36,23 @@ type Interval struct {
 	// AtLeast is true if the length is a lower bound.
 	AtLeast bool `json:"at_least,omitempty"`
 
-	// endsBy is the latest possible end if To is only the earliest, and otherwise 0. It is
-	// endOfTime if the logs give no bound.
+	// endsBy is 0 if To is the exact end. Otherwise To is the earliest possible end, and endsBy is the
+	// latest, or endOfTime if the logs give no bound.
 	endsBy Time
 	// wait is what the partition waited for at the start of an outage, or noWait.
 	wait wait
 	// beginsWithLeader is true for an outage that begins with a logged event of the partition's
 	// leader, or of a candidate.
 	beginsWithLeader bool
-	// mayBeRecovery is true for an outage that begins with a campaign or with the wait for a
-	// segment, either of which may follow a failure that the logs lack.
+	// mayBeRecovery is true for an outage that begins with a campaign or with the wait for a new
+	// segment. Either may be the recovery from an earlier failure that the logs do not show.
 	mayBeRecovery bool
-	// followsUnknown is true for such an outage if nothing shows that the partition served before.
+	// followsUnknown is true if mayBeRecovery is true, and nothing shows that the partition was
+	// serving before.
 	followsUnknown bool
 }
 
-// hasOpenEnd reports whether the period may have lasted much longer than until To.
+// hasOpenEnd reports whether the period may have ended much later than To.
 func (i Interval) hasOpenEnd() bool { return i.endsBy > i.To+timeTolerance }
 
 // hasOpenStart reports whether the period may have begun before From.

@@ -10,23 +10,25 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A defect is one way in which the server logs are incomplete.
+// A defect is one way in which the server logs are incomplete, such as missing lines, with all its
+// occurrences. Each defect becomes one of Timeline.Caveats.
 type defect struct {
 	instances []defectInstance
-	// describe returns the caveat for the labels of one or more instances.
+	// describe returns the text of the caveat, given the labels of one or more instances.
 	describe func(labels []string) string
 }
 
-// A defectInstance is the time that a defect concerns in one log.
+// A defectInstance is one occurrence of a defect: the affected time, and its description for the
+// caveat.
 type defectInstance struct {
-	span  Interval // zero for all times
+	span  Interval // zero if the defect affects all times
 	label string
 }
 
 // logDefects lists the nodes whose logs are incomplete, by kind of defect. Each entry is the name
 // of a node, with the times if the defect has any.
 type logDefects struct {
-	goneBy                                       Time // when the last of gone left
+	goneBy                                       Time // when the last of the nodes in gone left the cluster
 	missing, gone, withoutWarnings, wholeSeconds []string
 	late, gaps, early                            []defectInstance
 }
@@ -66,8 +68,8 @@ func (cv *clusterView) findLogDefects(logs []*serverlog.Log, span Window) (defec
 	return defects
 }
 
-// hadReasonToWarn reports whether a node went down in the time that the log of n covers, other than
-// n itself on request.
+// hadReasonToWarn reports whether the log of n can be expected to contain a warning, because some
+// node went down in the time that it covers. A requested shutdown of n itself does not count.
 func (cv *clusterView) hadReasonToWarn(n *nodeHistory) bool {
 	if !n.HasLog {
 		return false
@@ -78,8 +80,8 @@ func (cv *clusterView) hadReasonToWarn(n *nodeHistory) bool {
 	})
 }
 
-// missingLines returns the defects of the logs that lack their middle, their end or their
-// beginning.
+// missingLines returns three defects: for the logs that lack lines in the middle, for those that
+// end early, and for those that begin late.
 func (d logDefects) missingLines() []defect {
 	return []defect{
 		{instances: d.gaps, describe: func(gaps []string) string {
@@ -149,10 +151,11 @@ func (cv *clusterView) collectDefects(logs []*serverlog.Log, span Window) []defe
 
 func firstLabel(labels []string) string { return labels[0] }
 
-// mayMiss ends a caveat about evidence that could have shown an outage.
+// mayMiss is appended to a caveat if the missing evidence could have shown an outage.
 const mayMiss = ": outages may be missing."
 
-// unexplainedSilences returns the times without gossip that no downtime accounts for.
+// unexplainedSilences returns a defect for the times in which a node received no gossip from a
+// peer, although neither of them is known to have been down.
 func (cv *clusterView) unexplainedSilences(span Window) defect {
 	d := defect{describe: firstLabel}
 	for _, died := range cv.doubtfulDeaths {
@@ -169,8 +172,9 @@ func (cv *clusterView) unexplainedSilences(span Window) defect {
 	return d
 }
 
-// unexplainedUnknowns returns the unknown intervals of the partitions for which no log is missing,
-// so that no defect accounts for them.
+// unexplainedUnknowns returns the intervals in which the state of a partition is unknown although
+// the server logs are complete. No defect covers these intervals, so they need a caveat of their
+// own.
 func (cv *clusterView) unexplainedUnknowns(partitions []Partition) (unexplained []unavailability) {
 	for _, p := range partitions {
 		for _, unknown := range p.Unknown {

@@ -107,7 +107,8 @@ func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (lis
 		why = "" // the reason belongs to the failed starts
 	}
 	switch {
-	case downtime.AtLeast && downtime.Cause == Crashed && downtime.FailedStarts > 0: // they have their own event
+	// The failed starts have an event of their own, so do not mention a start here.
+	case downtime.AtLeast && downtime.Cause == Crashed && downtime.FailedStarts > 0:
 		what = phrase{"had crashed unobserved", "had crashed unobserved"}
 	case downtime.AtLeast && downtime.Cause == Crashed:
 		what = phrase{"started after an unobserved crash", "started after an unobserved crash"}
@@ -117,7 +118,7 @@ func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (lis
 	case downtime.To == 0 && cv.logs.to-downtime.From > minute && !cv.hasRunAfter(node, downtime.From):
 		what = what.followedBy(" and did not return")
 	case downtime.length() <= briefDowntime:
-		untilReady := max(downtime.To, downtime.ReadyTime) - downtime.From // a started process has yet to join
+		untilReady := max(downtime.To, downtime.ReadyTime) - downtime.From // a started process still has to join
 		what = describeRestart(downtime.Cause, untilReady, untilReady)
 		if change := node.releaseChangeSuffix(downtime.To); change != "" {
 			why, upgradedAt = change+why, downtime.To
@@ -137,7 +138,9 @@ func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (lis
 	return append(list, node.returnEvents(downtime)...)
 }
 
-// returnEvents returns the events of the starts that ended a downtime of n, or may have.
+// returnEvents returns the events for the start of n that ended the given downtime, or may have
+// ended it. A start within briefDowntime normally gets none, because the event for the beginning of
+// the downtime mentions it.
 func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	if at := downtime.runningBy; at != 0 {
 		list = append(list, n.newEvent(at, kindStarted, "was running again, but no log shows its start"))
@@ -161,8 +164,9 @@ func describeRestart(cause Cause, shortest, longest Time) phrase {
 	return causePhrases[cause].followedBy(", back after " + wording.DurationRange(shortest, longest))
 }
 
-// hasRunAfter reports whether a log or a capture shows a process of n after a downtime that began
-// at the given time, and that lasts to the end of the logs.
+// hasRunAfter reports whether n ran again after a downtime that began at the given time and lasts
+// to the end of the logs: either its log contains a later process, or a capture after the end of
+// the logs shows it alive.
 func (cv *clusterView) hasRunAfter(n *nodeHistory, at Time) bool {
 	return len(startingBetween(n.processes, at+1, endOfTime)) > 0 || cv.isCapturedAlive(n, Interval{From: cv.logs.to})
 }
@@ -298,13 +302,15 @@ func (cv *clusterView) episodeEvent(episode []message) Event {
 	}
 	subject := key.name + wording.NounWithIDs(template.noun, ids)
 	verb := wording.Plural(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
-	if episode[0].Process.IsBlocked && cv.node(key.node).HasLog { // the node itself did not exit
+	// Only a second process exited, which could not start beside the running node.
+	if episode[0].Process.IsBlocked && cv.node(key.node).HasLog {
 		verb = "had a further process that " + verb
 	}
 	what := strings.TrimSpace(subject + " " + verb)
 	event := cv.node(key.node).newEvent(span.From, template.kind, "%s%s", what, reasonSuffix(key.reason))
 	event.LastTime = span.To
-	if episode[0].Peer.ID == 0 { // peers repeat what they observe about a node, which happened once
+	// Count only a node's own messages. Peers repeat their report of something that happened once.
+	if episode[0].Peer.ID == 0 {
 		event.Count = count
 	}
 	event.Partitions = ids
@@ -343,7 +349,8 @@ func (cv *clusterView) trackEpisodeMessage(entry message, snapshotLSNs, nextSegm
 	case serverlog.PeerClockAhead: // a paused process sees all other clocks as ahead
 		writer := cv.node(entry.Process.Node.ID)
 		return !writer.isDown(entry.Time, timeTolerance) || writer.lastDowntime(entry.Time).Cause != Paused
-	case serverlog.FatalError: // otherwise the failure is a part of a downtime
+	// The fatal error of an identified node is normally reported as a part of its downtime.
+	case serverlog.FatalError:
 		id := entry.Process.Node.ID
 		return id == 0 || entry.Process.IsBlocked && !cv.node(id).hasFailedStartAt(entry.Time)
 	// with identified logs, these are reported as partition outages
@@ -353,8 +360,9 @@ func (cv *clusterView) trackEpisodeMessage(entry message, snapshotLSNs, nextSegm
 	return eventTemplates[entry.Kind].kind != ""
 }
 
-// isWhileForming reports whether the logs begin with the first start of the cluster, and entry is
-// from the time before one of the nodes of its first minute had joined and could take writes.
+// isWhileForming reports whether entry was logged while a new cluster was still forming. The logs
+// must begin with the first start of the cluster. Some node must have joined for the first time in
+// the first minute of the logs, and not have been ready for writes yet at the time of entry.
 func (cv *clusterView) isWhileForming(entry message) bool {
 	joins := startingBetween(cv.logs.byKind[serverlog.JoinedCluster], entry.Time, max(entry.Time, cv.logs.from+minute))
 	return !cv.beginsMidRun && !cv.beginsWithRestart && slices.ContainsFunc(joins, func(join message) bool {
@@ -379,8 +387,9 @@ func overlapsAny(messages []message, partition uint32, during Interval) bool {
 	})
 }
 
-// lacksSegmentSince returns since when the log of the ReconfigurationFailed message has waited for a
-// new segment. A replaced leader logs its failure even if its successor has added one meanwhile.
+// lacksSegmentSince returns the time since which the replicated log in the ReconfigurationFailed
+// message has been waiting for a new segment. A replaced leader logs its failure even if its
+// successor has added a segment meanwhile, so the wait counts from the last such addition.
 func (cv *clusterView) lacksSegmentSince(failed message) Time {
 	since := failed.Time - failed.Duration
 	for _, m := range firstMessagesBetween(cv.logs.byPartition[failed.ID], since, failed.Time) {
@@ -391,9 +400,10 @@ func (cv *clusterView) lacksSegmentSince(failed message) Time {
 	return since
 }
 
-// isUnexplainedSeal reports whether no other event accounts for the SegmentSealed message. That
-// does not show an operator: a slow automatic seal reads like that of `restatectl logs
-// reconfigure`. It returns false unless the logs of all nodes cover that time.
+// isUnexplainedSeal reports whether no other event, such as a failover, explains the given
+// SegmentSealed message. That does not prove that an operator sealed the segment: a slow automatic
+// seal looks like one by `restatectl logs reconfigure`. It returns false unless the logs of all
+// nodes cover that time.
 func (cv *clusterView) isUnexplainedSeal(sealed message) bool {
 	at := sealed.Time
 	around := Interval{From: at - episodeGap, To: at + timeTolerance}
@@ -452,7 +462,7 @@ func (cv *clusterView) linkFailures() (failures []linkFailure) {
 	add := func(entry message, target cluster.NodeID, from Time) {
 		writer := cv.node(entry.Process.Node.ID)
 		peer := cv.node(target)
-		// Warnings alone do not show when a node was down.
+		// Require the full logs of both nodes, because warnings alone do not show when a node was down.
 		areBothUp := writer.HasLog && peer.HasLog && !writer.isDown(entry.Time, 0) &&
 			!peer.isDown(entry.Time+timeTolerance, timeTolerance+briefDowntime)
 		if areBothUp {
@@ -497,7 +507,8 @@ func (cv *clusterView) brokenLinkEvents() (list []Event) {
 	return list
 }
 
-// migrationEvents returns an event for each group of migrations that began their outages together.
+// migrationEvents returns the events for the given migrations of partitions to Restate 1.8.
+// Migrations whose outages began together share one event.
 func migrationEvents(migrations []unavailability) []Event {
 	return lists.Map(groupOutages(migrations, Interval.startTime, timeTolerance), func(group outage) Event {
 		ids := partitionIDs(group)

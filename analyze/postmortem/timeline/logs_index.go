@@ -11,10 +11,11 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A logIndex has the messages of all server logs, by time, kind, partition and node.
+// A logIndex holds the messages of all server logs of one cluster, indexed by time, kind, partition
+// and node.
 type logIndex struct {
 	cluster               string
-	from, to              Time                 // of the first and of the last line
+	from, to              Time                 // the times of the first and the last line
 	droppedBefore         Time                 // older messages were dropped; 0 if all were kept
 	periodicDroppedBefore Time                 // see serverlog.Log.PeriodicDroppedBefore
 	messages              []message            // in chronological order
@@ -35,7 +36,7 @@ type unidentifiedLogs struct {
 	count       int
 	warningOnly int        // how many of them have only warnings and errors
 	until       Time       // when the last of them ends
-	spans       []Interval // the times of up to maxNodes of them, apart from standard error
+	spans       []Interval // the times of up to maxNodes such logs, except stderr-only ones
 }
 
 // A nodeStart identifies a process by its node and the time of its first line.
@@ -53,23 +54,23 @@ type (
 func (m message) startTime() Time { return m.Time }
 func (p process) startTime() Time { return p.FirstTime }
 
-// isRestart reports whether the generation of p shows that its node has run before. N1 provisions
-// the cluster, and begins with generation 2.
+// isRestart reports whether the generation of p shows that its node has run before. A node normally
+// begins with generation 1, but N1, which provisions the cluster, begins with generation 2.
 func (p process) isRestart() bool {
 	return p.Node.Generation > 2 || p.Node.Generation == 2 && p.Node.ID != 1
 }
 
-// A nodeLog has the processes of one node, and the messages from and about that node.
+// A nodeLog holds the processes of one node, and the messages from and about that node.
 type nodeLog struct {
 	id        cluster.NodeID
-	name      string    // of the last server that had the id, or ""
+	name      string    // the name of the last holder, or ""
 	holders   []holder  // the servers that had the id, in order
 	processes []process // nil if the input has no log of the node
 	messages  []message // written by this node
 	// ownMessages were written by this node, and peerMessages by its peers about it.
 	ownMessages, peerMessages messagesByKind
 	clockLead                 Time // how far the node's clock was ahead of its peers
-	clockLeadSince            Time // the start of the log that has clockLead
+	clockLeadSince            Time // the start of the log file in which clockLead was found
 	lines, warnings           int
 	hasSubsecondTimes         bool // timestamps have fractions of a second
 }
@@ -186,7 +187,8 @@ func (ix *logIndex) indexMessage(entry message) {
 	}
 }
 
-// getOrAddNode returns the log of the node id, and adds it if it is new and maxNodes allows.
+// getOrAddNode returns the nodeLog for the given id. It first adds one if the id is new and not 0,
+// unless the index already contains maxNodes nodes.
 func (ix *logIndex) getOrAddNode(id cluster.NodeID) *nodeLog {
 	if id != 0 && ix.byNode[id] == nil && len(ix.byNode) < maxNodes {
 		ix.byNode[id] = &nodeLog{id: id, ownMessages: make(messagesByKind), peerMessages: make(messagesByKind)}
@@ -194,8 +196,8 @@ func (ix *logIndex) getOrAddNode(id cluster.NodeID) *nodeLog {
 	return ix.node(id)
 }
 
-// node returns the log of the node id. For an unknown id it returns a throwaway value with the
-// id 0.
+// node returns the nodeLog for the given id. For an unknown id it returns a new, empty value with
+// the id 0, so the result is never nil.
 func (ix *logIndex) node(id cluster.NodeID) *nodeLog {
 	if n := ix.byNode[id]; n != nil {
 		return n
@@ -217,8 +219,9 @@ func (n *nodeLog) processAt(at Time) *serverlog.Process {
 	return nil
 }
 
-// processAround is like processAt, but also returns a running process whose log begins just after
-// the given time with the death of a peer. In an excerpt, that is the first line of a calm node.
+// processAround is like processAt, but also accepts a process that was already running, and whose
+// log begins just after the given time by declaring a peer dead. In an excerpt of a log, that is
+// the first line of a node that had nothing to report before.
 func (n *nodeLog) processAround(at Time) *serverlog.Process {
 	if p := n.processAt(at); p != nil {
 		return p
@@ -238,10 +241,13 @@ func (n *nodeLog) startedOtherGeneration(at Time, generation uint32) bool {
 	})
 }
 
-// timeOfVersion returns the time of the last message of the given kind that names number as a logs
-// metadata version or as the epoch of partition id, or 0 if there is none. Messages with a reason
-// are skipped, because they name the previous version. So are those after a restore that follows
-// seenAt, the time of the capture with that number, because a restore repeats the numbers.
+// timeOfVersion returns the time at which the servers logged a given version, or 0. It searches for
+// the last message of the given kind with this number, which is a version of the log metadata or,
+// for BecameLeader, a leader epoch of the partition id.
+//
+// Messages with a Reason are skipped, because they contain the previous version. seenAt is the time
+// of the capture that shows the number. Messages after the next restore are skipped too, because a
+// restore makes the numbers repeat.
 func (ix *logIndex) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64, seenAt Time) Time {
 	for _, m := range slices.Backward(startingBetween(ix.byKind[kind], 0, ix.nextRestore(seenAt))) {
 		isOtherPartition := kind == serverlog.BecameLeader && m.ID != uint32(id)
@@ -271,8 +277,9 @@ func countNodePairs(messages []message) int {
 	return len(seen)
 }
 
-// A holder is a server that had a node's id from some time on. An id has several holders if a
-// server took it with force-node-id after the node's removal, as a stand-in does.
+// A holder is a server that used a node id from some time on. An id has several holders if a new
+// server took it over with force-node-id after the node's removal, for example to stand in for a
+// lost node.
 type holder struct {
 	since Time   // 0 for the first holder
 	name  string // the node name, or "" if it is unknown
@@ -285,7 +292,8 @@ func (h holder) startTime() Time { return h.since }
 // processes of n must be sorted.
 func (n *nodeLog) findHolders() []holder {
 	holders := []holder{{}}
-	hasJoined := true // the last holder may have joined the cluster before the logs begin
+	// hasJoined is whether the current holder has joined the cluster, perhaps before the logs begin.
+	hasJoined := true
 	for i, p := range n.processes {
 		last := &holders[len(holders)-1]
 		isRenamed := p.Name != "" && last.name != "" && p.Name != last.name
@@ -305,8 +313,9 @@ func (n *nodeLog) findHolders() []holder {
 	return holders
 }
 
-// unloggedSuccessorStart returns when a peer first saw generation 1 of n alive after the last
-// logged process of n had exited, or 0 if none did.
+// unloggedSuccessorStart detects a new holder of the id of n whose own log is missing. It returns
+// the time at which a peer first saw generation 1 of n alive after the last logged process of n had
+// exited, or 0 if no peer did.
 func (n *nodeLog) unloggedSuccessorStart() Time {
 	if len(n.processes) == 0 {
 		return 0
@@ -335,14 +344,14 @@ func (n *nodeLog) holderAt(at Time) holder {
 // labelAt returns the name under which n appears in an event at the given time.
 func (n *nodeHistory) labelAt(at Time) string { return n.holderAt(at).label }
 
-// changesHolderIn reports whether a server with another name has the id of n at the end of i than
-// at its start.
+// changesHolderIn reports whether the id of n belongs to servers with different names at the start
+// and at the end of i. It is false for an ongoing interval.
 func (n *nodeHistory) changesHolderIn(i Interval) bool {
 	return i.To != 0 && n.holderAt(i.From).name != n.holderAt(i.To).name
 }
 
-// labelHolders completes the names of the holders of nodes from the captures, and sets their
-// labels.
+// labelHolders sets the label, the display name in events, of every holder of the given nodes. It
+// first fills in the names that the server logs lack from the captures.
 func labelHolders(nodes []*nodeHistory, captured *captureFacts) {
 	nodesPerName := make(map[string]int)
 	for _, node := range nodes {
@@ -361,7 +370,7 @@ func labelHolders(nodes []*nodeHistory, captured *captureFacts) {
 		for i := range node.holders {
 			h := &node.holders[i]
 			switch {
-			case len(captured.names) > 0, h.name == "": // as in the events of the captures
+			case len(captured.names) > 0, h.name == "": // the same form as in the events of the captures
 				h.label = statediff.NodeLabel(node.ID, text.Untrusted(h.name))
 			case nodesPerName[h.name] > 1, len(node.loggedNames) > 1:
 				h.label = h.name + " (" + node.ID.String() + ")"
@@ -372,8 +381,9 @@ func labelHolders(nodes []*nodeHistory, captured *captureFacts) {
 	}
 }
 
-// nameHolderFrom names the holders of n that no log names, if only one of the names in the captures
-// is left for them.
+// nameHolderFrom fills in the name of each holder of n whose name the logs do not show. captured
+// lists the names of the node in the captures. It does so only if exactly one of these names is not
+// already used by a holder.
 func (n *nodeHistory) nameHolderFrom(captured []text.Untrusted) {
 	left := lists.Filter(lists.SortedUnion(captured), func(name text.Untrusted) bool {
 		return !slices.ContainsFunc(n.holders, func(h holder) bool { return h.name == string(name) })

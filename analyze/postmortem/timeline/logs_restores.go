@@ -10,12 +10,14 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// The metadata store hands out the leader epochs of each partition and the generations of each node,
-// and only ever raises them. After a restore from a backup, it hands out earlier numbers again.
+// This file detects restores in the server logs. The metadata store assigns the leader epochs of
+// each partition and the generations of each node, and normally only increases them. After a
+// restore from a backup, it assigns earlier numbers again.
 
-// A restore is a start at which the server logs show that the metadata went back.
+// A restore is a point at which the server logs show that the metadata went back to an earlier
+// state.
 type restore struct {
-	at Time // when the first process started that got an earlier number
+	at Time // the start of the first process that got an earlier number
 	// evidence is a clause such as "generation 3 of N1 occurs twice".
 	evidence string
 	// earlier is the process that had logged the same number, or a higher one.
@@ -24,8 +26,9 @@ type restore struct {
 
 func (r restore) startTime() Time { return r.at }
 
-// newRestore returns the restore that later proves by following earlier. Both messages have a number
-// of the same counter, such as "generation", of the same owner. was and is are these numbers.
+// newRestore returns the restore that two messages prove, because the later one does not contain a
+// higher number than the earlier one. was and is are the earlier and the later number. counter and
+// owner describe the numbers for the evidence, for example as "generation" and "N1".
 func newRestore(earlier, later message, counter, owner string, was, is uint64) restore {
 	evidence := fmt.Sprintf("%s %d of %s follows %s %d", counter, is, owner, counter, was)
 	if was == is {
@@ -34,7 +37,8 @@ func newRestore(earlier, later message, counter, owner string, was, is uint64) r
 	return restore{later.Process.FirstTime, evidence, earlier.Process}
 }
 
-// findRestores returns the restores in order. Many nodes and partitions show each of them.
+// findRestores returns the restores in the order of time. Many nodes and partitions show the same
+// restore, so it keeps only the first sign of each.
 func (ix *logIndex) findRestores() (restores []restore) {
 	signs := append(ix.findFallenEpochs(), ix.findFallenGenerations()...)
 	slices.SortStableFunc(signs, func(a, b restore) int { return cmp.Compare(a.at, b.at) })
@@ -46,15 +50,12 @@ func (ix *logIndex) findRestores() (restores []restore) {
 	return restores
 }
 
-// isOfLaterProcess reports whether the writer of m started after the last line of the writer of
-// earlier. That is false for two copies of one log, and for a copy of a cluster that runs beside the
-// original. earlier may be the zero value.
+// isOfLaterProcess reports whether the process that logged m started after the last line of the
+// process that logged earlier. That is false for two copies of one log, and for a copy of a cluster
+// that runs beside the original. earlier may be the zero value, for which the result is false.
 //
-// Two processes of one node are compared by their timestamps as written, because clock skew may have
-// been corrected in only some files of that node.
-//
-// The result is also false for two servers that have one node id but different names, and for
-// processes with different cluster names. They may be of unrelated clusters without fingerprints.
+// Two processes of one node are compared by their timestamps as written, because clock skew may
+// have been corrected in only some files of that node.
 func (ix *logIndex) isOfLaterProcess(m, earlier message) bool {
 	if earlier.Message == nil {
 		return false
@@ -79,9 +80,10 @@ func (m message) isVictory() bool {
 	return m.Number != 0 && (m.Kind == serverlog.BecomingLeader || m.Kind == serverlog.BecameLeader)
 }
 
-// findFallenEpochs returns a restore for each election that a later process won with an epoch that
-// had been won before, or with a lower epoch than its own node had won. A lower epoch than that
-// of another node proves nothing, because the clock of that node may be behind.
+// findFallenEpochs returns a sign of a restore for each election in which the leader epoch went
+// back. That is so if a process wins an epoch that an earlier process had already won, or a lower
+// epoch than an earlier process of the same node. A lower epoch than that of another node proves
+// nothing, because the clock of that node may be behind.
 func (ix *logIndex) findFallenEpochs() (signs []restore) {
 	type victory struct {
 		epoch uint64
@@ -129,7 +131,8 @@ func (ix *logIndex) findFallenGenerations() (signs []restore) {
 	return signs
 }
 
-// hasProcessThroughout reports whether one process has logged both before from and after to.
+// hasProcessThroughout reports whether some process ran during the whole given interval, because it
+// logged both before its beginning and after its end.
 func (ix *logIndex) hasProcessThroughout(from, to Time) bool {
 	for _, node := range ix.byNode {
 		if p := node.processAt(to); p != nil && p.FirstTime < from {
@@ -139,8 +142,9 @@ func (ix *logIndex) hasProcessThroughout(from, to Time) bool {
 	return false
 }
 
-// nextRestore returns the time of the first restore after the given time, or endOfTime. Epochs,
-// generations and versions can be compared only between messages that have the same result.
+// nextRestore returns the time of the first restore after the given time, or endOfTime. The epochs,
+// generations and versions in two messages can be compared only if no restore lies between them,
+// that is, if nextRestore returns the same for both.
 func (ix *logIndex) nextRestore(after Time) Time {
 	if i := countBefore(ix.restores, after+1); i < len(ix.restores) {
 		return ix.restores[i].at
@@ -148,7 +152,7 @@ func (ix *logIndex) nextRestore(after Time) Time {
 	return endOfTime
 }
 
-// splitAtRestores divides messages, which are in the order of time, into runs without a restore.
+// splitAtRestores splits messages, which must be sorted by time, at each restore.
 func (ix *logIndex) splitAtRestores(messages []message) [][]message {
 	if len(ix.restores) == 0 {
 		return [][]message{messages}

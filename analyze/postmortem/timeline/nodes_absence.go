@@ -9,22 +9,24 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// An absence is a time in which the input shows that a node did not work. It ends when the node
-// works again, which is later than its start. At any other time, the node may have worked.
+// An absence is an interval in which the input proves that a node did not work. It ends when the
+// node is ready again, which is later than the start of its process. Outside its absences, a node
+// may have worked.
 type absence struct {
 	Interval
-	// downtime is nil if only a start or the silence of the node's log shows the absence.
+	// downtime is the downtime that the absence comes from. It is nil if the only evidence is that the
+	// node's log begins with a restart, or falls silent.
 	downtime *Downtime
 	// needsWitness is true if the node's own log would not show its return. The absence is then
 	// certain only while a peer with a log runs.
 	needsWitness bool
 }
 
-// absences has the times in which the input shows that nodes did not work.
+// absences holds the absences of all nodes.
 type absences struct {
 	byNode map[cluster.NodeID][]absence // in order
-	// begunBy has the times by which absences had certainly begun, in order. A stoppage can only
-	// begin at one of these.
+	// begunBy lists, in order, the time by which each absence had certainly begun. findStoppages
+	// examines only these times.
 	begunBy []Time
 }
 
@@ -37,8 +39,9 @@ func (a absences) at(id cluster.NodeID, at Time) *absence {
 	return nil
 }
 
-// findAbsences returns the downtimes that are beyond doubt, and the absences that only the start or
-// the end of a log shows. goneBy is coverage.goneBy.
+// findAbsences returns the absences of all nodes. These are the downtimes that are beyond doubt
+// (see isShownDown), and the times before and after a node's log in which the node cannot have run.
+// goneBy is coverage.goneBy.
 func (ns *nodeStates) findAbsences(goneBy map[cluster.NodeID]Time) absences {
 	byNode := make(map[cluster.NodeID][]absence)
 	var begunBy []Time
@@ -54,8 +57,8 @@ func (ns *nodeStates) findAbsences(goneBy map[cluster.NodeID]Time) absences {
 		d := &ns.downtimes[i]
 		n := ns.node(d.node)
 		if ns.isShownDown(n, d, goneBy[n.ID]) {
-			// A node that crashed unobserved is down whenever a peer stops or starts after its last
-			// line, because it would have logged that.
+			// For a crash without a witness, the absence counts from the node's last line. If a peer stops
+			// or starts after that line, the node was down by then, because it would have logged that.
 			span := Interval{From: cmp.Or(d.lastAlive, d.From), To: cmp.Or(d.ReadyTime, d.To)}
 			byNode[n.ID] = append(byNode[n.ID], absence{span, d, !n.wouldLogReturn(d)})
 			begunBy = append(begunBy, d.From)
@@ -67,9 +70,11 @@ func (ns *nodeStates) findAbsences(goneBy map[cluster.NodeID]Time) absences {
 	return absences{byNode: byNode, begunBy: lists.SortedUnion(begunBy)}
 }
 
-// absenceBeforeLog returns the time until n had started its roles, if its log begins with a restart
-// whose downtime no peer has logged. A peer that was already running would have logged the stop, so
-// n has been down since before the log of that peer.
+// absenceBeforeLog returns the absence at the beginning of the log of n, if that log begins with a
+// restart whose downtime no peer has logged. Otherwise isShown is false.
+//
+// The absence ends when n has started its roles. A peer that was already running would have logged
+// the stop of n, so the absence begins no later than the log of that peer.
 func (ns *nodeStates) absenceBeforeLog(n *nodeHistory) (span Interval, isShown bool) {
 	ready := n.ownMessages[serverlog.RolesStarted]
 	if !n.HasLog || len(ready) == 0 {
@@ -100,9 +105,9 @@ func (n *nodeHistory) isMentionedBetween(from, to Time) bool {
 	return false
 }
 
-// isShownDown reports whether n did not work during its downtime d. That is in doubt for an
-// unreachable node, because its observer may have been the isolated one. goneBy is when n had left
-// permanently, or 0.
+// isShownDown reports whether it is certain that n did not work during its downtime d. A downtime
+// with the cause Unreachable needs further evidence, because the node that reported it may have
+// been the isolated one. goneBy is when n had left the cluster permanently, or 0.
 func (ns *nodeStates) isShownDown(n *nodeHistory, d *Downtime, goneBy Time) bool {
 	switch d.Cause {
 	case Crashed: // the node's own log outranks the view of a peer
@@ -113,9 +118,9 @@ func (ns *nodeStates) isShownDown(n *nodeHistory, d *Downtime, goneBy Time) bool
 	return d.Cause == Paused || !d.Cause.ProcessSurvives()
 }
 
-// haveLogsFallenSilent reports whether, for each node that became unreachable together with n at
-// the given time, a log without a node id ends. A running node would have logged that it lost a
-// peer.
+// haveLogsFallenSilent reports whether the unidentified logs confirm that n went down at the given
+// time. They do if at least as many of them have ended by then as nodes became unreachable at that
+// time. A node that was still running would have logged that it lost a peer.
 func (ns *nodeStates) haveLogsFallenSilent(n *nodeHistory, at Time) bool {
 	disconnects := startingNear(n.peerMessages[serverlog.PeerDisconnected], at)
 	if len(disconnects) == 0 {
@@ -128,8 +133,9 @@ func (ns *nodeStates) haveLogsFallenSilent(n *nodeHistory, at Time) bool {
 	return len(silent) >= len(unreachable)
 }
 
-// finalSilence returns the time after the last line of n. hasVanished is true if n went down then
-// without a witness and never returned: a peer that started later has not found it.
+// finalSilence returns the interval after the last line in the log of n. hasVanished is true if n
+// must have been down in that interval, although no peer logged its failure: a peer that started
+// later did not find n.
 func (ns *nodeStates) finalSilence(n *nodeHistory) (silence Interval, hasVanished bool) {
 	if !n.HasLog || n.isDown(ns.logs.to, 0) {
 		return Interval{}, false
@@ -147,9 +153,10 @@ func (ns *nodeStates) finalSilence(n *nodeHistory) (silence Interval, hasVanishe
 		slices.ContainsFunc(since(serverlog.ServerStarting), hasWaited)
 }
 
-// wouldLogReturn reports whether the input has the log of each process of n during downtime d.
+// wouldLogReturn reports whether the log of n would show it if n had worked during the downtime d,
+// because the input contains the log of every process of n in that time.
 func (n *nodeHistory) wouldLogReturn(d *Downtime) bool {
-	if d.Cause == Paused { // one message has both ends of the pause
+	if d.Cause == Paused { // one message gives both ends of a pause
 		return true
 	}
 	isLogged := n.logCoverageStart() <= d.From ||

@@ -9,23 +9,27 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A coverage says when a node may have run that no log covers.
+// A coverage describes how completely the server logs in the input cover the running nodes.
 type coverage struct {
-	unlogged       []Interval // those times, in order
+	unlogged       []Interval // when a node may have run without a log, in order
 	allLogsSince   Time       // from this time on, every running node has a log
 	logsCoverStart bool       // the logs of all nodes cover the timeline from its start
-	lateLogsSince  Time       // from this time on, every log of the input has begun
-	// goneBy has, for each node without a log, when it had left permanently, or 0.
+	lateLogsSince  Time       // when the last log to begin has begun
+	// goneBy maps each node without a log to the time by which it had left the cluster permanently, or
+	// to 0 if it may still be running.
 	goneBy map[cluster.NodeID]Time
-	// beginsMidRun is true if a log begins while its node runs, and so may omit calm partitions.
+	// beginsMidRun is true if some log begins while its node is already running. The logs may then
+	// never mention the partitions to which nothing happened.
 	beginsMidRun bool
-	// beginsWithRestart is true if a log begins with a start other than the first of its node.
+	// beginsWithRestart is true if some log begins with a start that is not the first start of its
+	// node.
 	beginsWithRestart bool
-	// unloggedRestart is the first such start whose downtime no peer has logged either, or 0.
+	// unloggedRestart is the time of the earliest such restart for which no peer has logged the
+	// preceding downtime either, or 0.
 	unloggedRestart Time
 }
 
-// findCoverage returns the coverage of the logs.
+// findCoverage determines for which times the input contains the logs of all running nodes.
 func (ns *nodeStates) findCoverage() coverage {
 	c := coverage{goneBy: make(map[cluster.NodeID]Time)}
 	for _, node := range ns.sortedNodes {
@@ -39,8 +43,8 @@ func (ns *nodeStates) findCoverage() coverage {
 		c.unlogged = append(c.unlogged, span)
 		c.allLogsSince = max(c.allLogsSince, span.end())
 	}
-	// A log without a node id may be that of a node that has left. Otherwise its writer may still
-	// run.
+	// An unidentified log may belong to a node that has left the cluster. Otherwise its writer may
+	// still be running, so the logs never count as complete.
 	mayBeWriter := func(n *nodeHistory) bool {
 		return c.goneBy[n.ID] != 0 && ns.logs.unidentified.until <= c.goneBy[n.ID]+episodeGap
 	}
@@ -57,7 +61,8 @@ func (ns *nodeStates) findCoverage() coverage {
 	return c
 }
 
-// findInitialRestarts returns the fields of coverage with these names.
+// findInitialRestarts examines the logs that begin with a restart, and returns the values for
+// coverage.beginsWithRestart and coverage.unloggedRestart.
 func (ns *nodeStates) findInitialRestarts() (beginsWithRestart bool, unloggedRestart Time) {
 	for _, n := range ns.sortedNodes {
 		if !n.HasLog || !n.processes[0].HasStart || !n.processes[0].isRestart() {
@@ -76,9 +81,9 @@ func (c *coverage) hasAllLogs(span Interval) bool {
 	return c.logsCoverStart || firstOverlap(c.unlogged, span) == nil
 }
 
-// earliestStart returns a time before which n, which has no log, did not run, or 0. That is known
-// if the first message about n is from a peer that had been running, and sees its first generation
-// appear.
+// earliestStart returns a time before which n, a node without a log, cannot have run. It returns 0
+// if no such time is known. It is known if the first message about n comes from a peer that was
+// already running, and reports generation 1 of n as alive.
 func (n *nodeHistory) earliestStart() Time {
 	alive := n.peerMessages[serverlog.PeerAlive]
 	if len(alive) == 0 || alive[0].Peer.Generation != 1 {
@@ -96,9 +101,12 @@ func (n *nodeHistory) earliestStart() Time {
 	return since
 }
 
-// departureOf returns when a node without a log had left permanently, or 0 if it may still run. If
-// the logs are those of a minority, the node may be running where their writers cannot see it. A
-// node whose gossip is only late still runs.
+// departureOf returns the time by which a node without a log had left the cluster permanently, or 0
+// if it may still be running.
+//
+// A downtime without an end proves that only if a capture shows the node as removed, or if the
+// input contains the logs of a majority. A minority may merely be cut off from the node. A node
+// whose gossip is only late is still running.
 func (ns *nodeStates) departureOf(node *nodeHistory) Time {
 	last := node.lastDowntime(endOfTime)
 	if last == nil || last.To != 0 {
@@ -110,9 +118,9 @@ func (ns *nodeStates) departureOf(node *nodeHistory) Time {
 	return 0
 }
 
-// hasLogsOfMajority reports whether most of the latest members of the metadata cluster have a log.
-// If the logs name no members, as with an external store, all nodes count that did not shut down
-// permanently.
+// hasLogsOfMajority reports whether the input contains the logs of a majority of the latest members
+// of the metadata cluster. If the logs list no members, as with an external store, it counts all
+// nodes that did not shut down permanently.
 func (ns *nodeStates) hasLogsOfMajority() bool {
 	members := lists.Filter(ns.sortedNodes, func(n *nodeHistory) bool {
 		return !n.isDown(ns.logs.to, 0) || n.lastDowntime(ns.logs.to).Cause != Stopped
@@ -123,9 +131,11 @@ func (ns *nodeStates) hasLogsOfMajority() bool {
 	return len(lists.Filter(members, func(n *nodeHistory) bool { return n.HasLog })) >= cluster.Majority(len(members))
 }
 
-// findLogGaps records in each node the periods in which its log lacks lines, in its middle or at
-// its end, and returns those of all nodes, merged. Each process must log the transitions of a peer
-// between alive and dead in alternation, and must log the downtimes that other nodes log.
+// findLogGaps finds the periods in which the log of a node lacks lines, in its middle or at its
+// end. It records them in each node's logGaps, and returns the gaps of all nodes, merged.
+//
+// It relies on two facts. A process reports a peer as alive and as dead in strict alternation, and
+// it reports every downtime that the other nodes report.
 func (ns *nodeStates) findLogGaps(downtimes []Downtime) []Interval {
 	ns.findSkippedTransitions()
 	for i := range downtimes {
@@ -139,8 +149,9 @@ func (ns *nodeStates) findLogGaps(downtimes []Downtime) []Interval {
 	return sortAndMerge(all)
 }
 
-// gapsBetweenProcesses returns the gaps that the logs of n show by themselves: it has a new
-// generation without a start, or a log begins in the middle of a run after the others have ended.
+// gapsBetweenProcesses returns the gaps that are evident from the log files of n alone: a new
+// generation appears without a logged start, or a file begins in the middle of a run after the
+// earlier files have ended.
 func (n *nodeHistory) gapsBetweenProcesses() (gaps []Interval) {
 	var coveredUntil Time
 	for i := 1; i < len(n.processes); i++ {
@@ -151,7 +162,8 @@ func (n *nodeHistory) gapsBetweenProcesses() (gaps []Interval) {
 		case p.FirstTime > coveredUntil+timeTolerance, previous.HasExited && p.FirstTime > coveredUntil:
 			gaps = append(gaps, Interval{From: coveredUntil, To: p.FirstTime})
 		case previous.Node.Generation != 0 && p.Node.Generation > previous.Node.Generation:
-			// The lines that p wrote before its node id count as those of previous.
+			// The lines that p wrote before it logged its node id were attributed to previous, so the gap
+			// may begin before the last line of previous.
 			from := max(previous.FirstTime, n.lastWorkBefore(p.FirstTime))
 			gaps = append(gaps, Interval{From: from, To: p.FirstTime})
 		}
@@ -159,7 +171,8 @@ func (n *nodeHistory) gapsBetweenProcesses() (gaps []Interval) {
 	return gaps
 }
 
-// lastWorkBefore returns when the log of n last shows that it worked before the given time, or 0.
+// lastWorkBefore returns the time of the last message of n before the given time that proves that n
+// was working (see workKinds), or 0.
 func (n *nodeHistory) lastWorkBefore(at Time) (last Time) {
 	for _, kind := range workKinds {
 		if count := countBefore(n.ownMessages[kind], at); count > 0 {
@@ -279,8 +292,9 @@ func (n *nodeHistory) recordLogGap(at Time) {
 	}
 }
 
-// narrowUnobservedCrashes moves the earliest time of each unobserved crash in downtimes up to
-// shortly before the restart, if a peer whose log has no gap would have logged a longer downtime.
+// narrowUnobservedCrashes narrows the time of each crash in downtimes that no peer logged. If a
+// running peer with a complete log would have noticed a longer downtime, the crash must have
+// happened shortly before the restart, and Downtime.lastAlive is moved there.
 func (ns *nodeStates) narrowUnobservedCrashes(downtimes []Downtime) {
 	for i := range downtimes {
 		d := &downtimes[i]

@@ -9,10 +9,10 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A Downtime is an interval in which a node was not working. It ends when the node responds
-// again, with the start of a process that is shown to have worked, or with the first sign of life
-// of a process whose start the logs lack.
-// AtLeast is true if the downtime may have begun earlier.
+// A Downtime is an interval in which a node was not working. It ends when the node responds again,
+// or with the start of a process that is known to have worked. If the logs lack that start, it ends
+// with the first sign of life of the new process. AtLeast is true if the downtime may have begun
+// before From.
 type Downtime struct {
 	Interval
 	ReadyTime Time  `json:"ready_time"` // when all of the node's roles had started again
@@ -27,10 +27,11 @@ type Downtime struct {
 	node cluster.NodeID
 	// lastAlive is the earliest possible beginning if AtLeast is set, or 0 if that is unknown.
 	lastAlive Time
-	// unprovenStart is the last start, if nothing shows whether that process worked or failed.
+	// unprovenStart is the time of the node's last start, if nothing shows whether that process worked
+	// or failed. Otherwise it is 0.
 	unprovenStart Time
-	// runningBy is the first sign of life of a process whose start no log shows, or 0. The downtime
-	// may have ended at any time before it.
+	// runningBy is the time of the first sign of life of a process whose start no log shows, or 0. The
+	// downtime may have ended at any earlier time.
 	runningBy Time
 }
 
@@ -49,16 +50,19 @@ func reasonSuffix(reason serverlog.Reason) string {
 
 // With default settings, a node declares a peer dead after one second without gossip.
 const (
-	// maxDetectionDelay is the longest that a peer can be down before a working node logs that.
+	// maxDetectionDelay is the longest time that a node can be down before a working peer logs that.
 	maxDetectionDelay = 1600 * millisecond
-	// pausedDetection is the gossip age beyond which the observer was paused, or has a higher
-	// gossip-failure-threshold.
+	// pausedDetection is the highest normal gossip age in a PeerDead message. A higher age means that
+	// the writer itself was paused, or has a higher gossip-failure-threshold.
 	pausedDetection = 2500 * millisecond
 )
 
 // findDowntimes records in each node when it was down, and returns the downtimes of all nodes in
 // order. Shutdowns and starts are taken from the node's own log, and crashes from the logs of its
-// peers. doubtfulDeaths are the messages that mayFollowOwnPause.
+// peers.
+//
+// jointPauses is the result of findJointPauses. doubtfulDeaths are the PeerDead messages that were
+// ignored because mayFollowOwnPause is true for them.
 func (ns *nodeStates) findDowntimes(
 	jointPauses map[message][]cluster.NodeID,
 ) (downtimes []Downtime, doubtfulDeaths []message) {
@@ -68,7 +72,8 @@ func (ns *nodeStates) findDowntimes(
 		p, began := complete.Process, complete.Time-complete.Duration
 		if 0 < began && began < p.FirstTime && !p.HasStart {
 			isShuttingDown[p] = true
-			if p.FirstTime <= ns.logs.from+briefDowntime { // a later one is in the logs of the peers
+			// If the log begins later than the others, the logs of the peers show this shutdown.
+			if p.FirstTime <= ns.logs.from+briefDowntime {
 				ns.node(p.Node.ID).beginDowntime(began, Stopped)
 			}
 		}
@@ -116,23 +121,25 @@ func (ns *nodeStates) findDowntimes(
 	return ns.collectDowntimes(), doubtfulDeaths
 }
 
-// wasSilentBefore reports whether the PeerDead message died of n has a high gossip age, and n
-// logged no known message in that time.
+// wasSilentBefore reports whether n may have been paused before it declared a peer dead in the
+// message died: the gossip age is unusually high, and n logged no recognized message in that time.
 func (n *nodeHistory) wasSilentBefore(died message) bool {
 	return died.Duration > pausedDetection &&
 		len(startingBetween(n.messages, died.Time-died.Duration+second, died.Time-second)) == 0
 }
 
-// wasMissedBefore reports whether a peer had declared n dead, at a lower gossip age, during the age
-// in the PeerDead message died of n. That shows a pause which n did not log: Restate omits
-// those of about five seconds or less, and writes the others to standard error.
+// wasMissedBefore reports whether some peer declared n dead, with a lower gossip age, during the
+// silence that n reports in its own PeerDead message died. That reveals a pause of n which n did
+// not log: Restate omits pauses of about five seconds or less, and writes the others to standard
+// error.
 func (n *nodeHistory) wasMissedBefore(died message) bool {
 	earlier := firstMessagesBetween(n.peerMessages[serverlog.PeerDead], died.Time-died.Duration, died.Time)
 	return slices.ContainsFunc(earlier, func(m message) bool { return m.Duration < died.Duration-second })
 }
 
-// mayFollowOwnPause reports whether an unlogged pause of observer explains the PeerDead message
-// died as well as a failure of peer does. Such a message is evidence of neither.
+// mayFollowOwnPause reports whether the message died, in which observer declares peer dead, could
+// just as well result from an unlogged pause of observer as from a failure of peer. Such a message
+// is evidence of neither.
 func (ns *nodeStates) mayFollowOwnPause(died message, observer, peer *nodeHistory) bool {
 	if !observer.wasSilentBefore(died) || peer.disconnectedBefore(died) != 0 {
 		return false
@@ -142,9 +149,11 @@ func (ns *nodeStates) mayFollowOwnPause(died message, observer, peer *nodeHistor
 	return countNodePairs(declarations) < 2 || ns.hasLostMostPeers(observer, died.Time)
 }
 
-// disconnectedBefore returns when a connection to n broke in the failure that a peer reported in
-// the message died, or 0. The gossip age counts the observer's ticks, which fall behind on a busy
-// host: with Restate 1.8.1, an age of 45 s was logged 65 s after a crash.
+// disconnectedBefore returns the time at which a connection to n broke, shortly before the last
+// gossip from n according to a peer's PeerDead message died. It returns 0 if no connection broke.
+//
+// For a high gossip age it searches further back. The age counts the observer's ticks, which fall
+// behind on a busy host: with Restate 1.8.1, an age of 45 s was logged 65 s after a crash.
 func (n *nodeHistory) disconnectedBefore(died message) Time {
 	lastGossip := died.Time - died.Duration
 	since := lastGossip - second
@@ -158,7 +167,9 @@ func (n *nodeHistory) disconnectedBefore(died message) Time {
 	return 0
 }
 
-// collectDowntimes completes the downtimes of each node, and returns copies of all in order.
+// collectDowntimes finalizes the downtimes of each node once all messages are processed, and
+// returns copies of all downtimes in the order of time. A last downtime that only an unproven start
+// has ended becomes ongoing again.
 func (ns *nodeStates) collectDowntimes() (all []Downtime) {
 	for _, n := range ns.sortedNodes {
 		if last := n.lastDowntime(endOfTime); last != nil && last.unprovenStart != 0 {
@@ -199,7 +210,8 @@ func (n *nodeHistory) recordExit(entry message) {
 // recordSeenAlive ends the downtime of n when a peer saw it alive, if its own log lacks the start.
 func (n *nodeHistory) recordSeenAlive(at Time) {
 	if downtime := n.lastDowntime(endOfTime); downtime != nil && downtime.From <= at+timeTolerance {
-		if at <= downtime.runningBy+timeTolerance { // the peer dates the start
+		// The peer's message dates the start better than the first sign of life does.
+		if at <= downtime.runningBy+timeTolerance {
 			downtime.To, downtime.runningBy = min(downtime.To, max(at, downtime.From+1)), 0
 		}
 		downtime.To = cmp.Or(downtime.To, max(at, downtime.From+1))
@@ -226,7 +238,8 @@ func (n *nodeHistory) beginDowntime(at Time, cause Cause) *Downtime {
 	return &n.Downtimes[len(n.Downtimes)-1]
 }
 
-// recordFailedStart resumes the downtime, because the process that seemed to end it never worked.
+// recordFailedStart counts a failed start at the given time, and makes the downtime ongoing again,
+// because the process that seemed to end it never worked.
 func (d *Downtime) recordFailedStart(at Time) {
 	d.To, d.unprovenStart, d.runningBy = 0, 0, 0
 	d.FirstFailedStart = cmp.Or(d.FirstFailedStart, at)
@@ -256,17 +269,20 @@ const (
 	// minIsolation is the shortest time without any gossip that counts as a network partition. On
 	// hosts that were short of CPU, gossip of Restate 1.7.12 was up to 3 s late.
 	minIsolation = 3500 * millisecond
-	// suspectTime is how long a peer that was dead must gossip until it counts as alive, by default.
+	// suspectTime is how long, by default, a peer that was dead must send gossip before it counts as
+	// alive again.
 	suspectTime = 5 * second
 )
 
-// mayBeLateGossip reports whether late gossip explains d, so that the node may have kept serving.
+// mayBeLateGossip reports whether the downtime d may be only a delay of the gossip, during which
+// the node kept serving.
 func (d *Downtime) mayBeLateGossip() bool {
 	return d.Cause == Slow || d.Cause == Unreachable && d.length() < minIsolation
 }
 
-// isOnlyLateGossip reports whether the peers of n declared it dead in its downtime d although
-// gossip never ceased for long. Such a node may go on serving.
+// isOnlyLateGossip reports whether the downtime d of n was only a delay of the gossip: peers
+// declared n dead, but gossip never stopped for as long as minIsolation. Such a node may have kept
+// serving.
 func (ns *nodeStates) isOnlyLateGossip(n *nodeHistory, d *Downtime) bool {
 	if d.Cause != Isolated && d.Cause != Unreachable {
 		return false
@@ -293,8 +309,10 @@ func (ns *nodeStates) isOnlyLateGossip(n *nodeHistory, d *Downtime) bool {
 	return end-silentSince < minIsolation
 }
 
-// recordStart ends the downtime of node with the start of a process. Unless the node's log or a
-// capture shows that this process worked, the end is provisional until a peer sees it alive.
+// recordStart ends the current downtime of node with the start of the given process. If the node
+// was not known to be down, it first records a crash, if the start implies one. A process that
+// lacks a metadata quorum does not end the downtime. Unless the node's log or a capture shows that
+// the new process worked, the end is provisional until a peer sees the node alive.
 func (ns *nodeStates) recordStart(node *nodeHistory, started *serverlog.Process) {
 	at := started.FirstTime
 	last := node.lastDowntime(endOfTime)
@@ -333,8 +351,9 @@ func (n *nodeHistory) hasLoggedWork(from, to Time) bool {
 	})
 }
 
-// recordUnobservedCrash begins and returns the downtime of a node that starts at the given time,
-// although nothing showed that it was down. It returns nil if the start implies no crash.
+// recordUnobservedCrash handles a start of node at the given time, although nothing showed that the
+// node was down. It appends a downtime with the cause Crashed, and returns it. It returns nil if
+// the start does not imply a crash.
 func (ns *nodeStates) recordUnobservedCrash(node *nodeHistory, at Time) *Downtime {
 	i := countBefore(node.processes, at)
 	isPreemption := func(m message) bool { return m.Reason == serverlog.ReasonPreempted }

@@ -7,8 +7,8 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A signOfLife shows that a process of a node ran at some time of a window. It ends a downtime if
-// no log has the start of that process, as after a log rotation.
+// A signOfLife is evidence that a process of a node was running at some time within a window. It
+// ends a downtime if no log contains the start of that process, as after a log rotation.
 type signOfLife struct {
 	Window
 	node *nodeHistory
@@ -48,8 +48,9 @@ func (ns *nodeStates) findSignsOfLife() (signs []signOfLife) {
 	return signs
 }
 
-// lastExitBefore returns when the last process of n that began before the given time exited, or 0
-// unless its log shows an exit before that time.
+// lastExitBefore considers the last process of n that began before the given time. It returns the
+// time at which that process exited, if its log shows an exit before the given time, and otherwise
+// 0.
 func (n *nodeHistory) lastExitBefore(at Time) Time {
 	if i := countBefore(n.processes, at); i > 0 && n.processes[i-1].HasExited && n.processes[i-1].LastTime < at {
 		return n.processes[i-1].LastTime
@@ -57,8 +58,8 @@ func (n *nodeHistory) lastExitBefore(at Time) Time {
 	return 0
 }
 
-// applySignsOfLife applies those of the sorted signs that take effect up to the given time, and
-// returns the others.
+// applySignsOfLife calls endDowntime for each of the sorted signs up to the time until, and returns
+// the remaining signs.
 func applySignsOfLife(signs []signOfLife, until Time) []signOfLife {
 	for ; len(signs) > 0 && signs[0].Latest <= until; signs = signs[1:] {
 		signs[0].endDowntime()
@@ -66,8 +67,8 @@ func applySignsOfLife(signs []signOfLife, until Time) []signOfLife {
 	return signs
 }
 
-// endDowntime ends the current downtime of the node, unless the sign may be from the process that
-// went down.
+// endDowntime ends the current downtime of the sign's node, unless the sign may still come from the
+// process that was shutting down. It ignores downtimes that a process can survive, such as a pause.
 func (s signOfLife) endDowntime() {
 	d := s.node.lastDowntime(endOfTime)
 	if d == nil || d.Cause.ProcessSurvives() {
@@ -81,8 +82,8 @@ func (s signOfLife) endDowntime() {
 	}
 }
 
-// isPastShutdown reports whether the process of n that went down in d can no longer have worked at
-// the given time.
+// isPastShutdown reports whether the process of n whose shutdown or crash began the downtime d was
+// certainly gone at the given time. A sign of life at that time must then come from a new process.
 func (n *nodeHistory) isPastShutdown(d *Downtime, at Time) bool {
 	if p := n.processAt(at); p != nil && p.HasExited && p.FirstTime <= d.From && d.Cause != Crashed {
 		return false
@@ -90,15 +91,17 @@ func (n *nodeHistory) isPastShutdown(d *Downtime, at Time) bool {
 	return n.lastExitBefore(at) >= d.From || at > d.From+serverlog.MaxWindDown
 }
 
-// recordBlockedStart records the fatal error of a process that another one kept from starting. That
-// is a failed start if n is down, but it never begins a downtime.
+// recordBlockedStart handles the fatal error of a process that could not start because another
+// process was in its way, for example on its port. That counts as a failed start if n is already
+// down, but it never begins a downtime.
 func (n *nodeHistory) recordBlockedStart(failure message) {
 	if d := n.lastDowntime(endOfTime); d != nil && d.To == 0 && !d.Cause.ProcessSurvives() {
 		d.recordFailedStart(failure.Time)
 		d.Reason = cmp.Or(d.Reason, failure.Reason)
 		return
 	}
-	// Any program can hold a port, so a node that never logs again may have crashed.
+	// The port may be held by any program, and not by a running process of n. So if n never logs
+	// again, it may have crashed, and its state after the end of its log is unknown.
 	if n.HasLog && failure.Reason == serverlog.ReasonAddressInUse {
 		if logEnd := n.processes[len(n.processes)-1].LastTime; logEnd < failure.Time {
 			n.logGaps = append(n.logGaps, Interval{From: logEnd})

@@ -13,7 +13,7 @@ import (
 // A Node is the history of one node of the cluster.
 type Node struct {
 	ID cluster.NodeID `json:"node"`
-	// Name is that of the last server that had the id.
+	// Name is the name of the last server that used the id.
 	Name string `json:"name"`
 	// Since is the node's first start if its log contains that, and otherwise the start of the
 	// timeline.
@@ -26,10 +26,10 @@ type Node struct {
 	// order.
 	Downtimes []Downtime `json:"downtimes"`
 
-	loggedNames []string // of all servers that had the id, sorted
+	loggedNames []string // the names of all servers that used the id, sorted
 }
 
-// nodeStates says when each node was down, and where its log has gaps.
+// nodeStates is the result of findNodeStates: when each node was down, and where its log has gaps.
 type nodeStates struct {
 	logs             *logIndex
 	rosters          rosterList
@@ -41,8 +41,8 @@ type nodeStates struct {
 	logGaps          []Interval     // of all nodes, merged
 }
 
-// A nodeHistory is the log of one node with what findNodeStates infers from it. Later stages only
-// read it.
+// A nodeHistory combines the log of one node with what findNodeStates infers from it. Later stages
+// do not modify it.
 type nodeHistory struct {
 	Node
 	nodeLog
@@ -70,8 +70,8 @@ func findNodeStates(logs *logIndex, history history) *nodeStates {
 	return ns
 }
 
-// collectNodes returns a history without downtimes for each node of logs, and for as many of the
-// other nodes in jointPauses as maxNodes allows.
+// collectNodes returns a nodeHistory, still without downtimes, for each node that the logs mention.
+// It adds the nodes that appear only in jointPauses, up to a total of maxNodes.
 func collectNodes(
 	logs *logIndex, jointPauses map[message][]cluster.NodeID, removedBy map[cluster.NodeID]Time,
 ) map[cluster.NodeID]*nodeHistory {
@@ -98,8 +98,8 @@ func collectNodes(
 	return nodes
 }
 
-// node returns the history of the node id. For an unknown id it returns a throwaway value with the
-// id 0.
+// node returns the history of the node with the given id. For an unknown id it returns a new, empty
+// value with the id 0, so the result is never nil.
 func (ns *nodeStates) node(id cluster.NodeID) *nodeHistory {
 	if n := ns.nodes[id]; n != nil {
 		return n
@@ -139,7 +139,8 @@ func (n *nodeHistory) isDown(at, grace Time) bool {
 	return downtime != nil && downtime.end()+grace > at
 }
 
-// isOutOfService reports whether n is down at the given time, other than by late gossip alone.
+// isOutOfService reports whether n is down at the given time, not counting a downtime in which its
+// gossip was merely late.
 func (n *nodeHistory) isOutOfService(at Time) bool {
 	return n.isDown(at, 0) && n.lastDowntime(at).Cause != Slow
 }
@@ -181,9 +182,12 @@ func (ns *nodeStates) unmentionedNodes(at Time) (ids []cluster.NodeID) {
 	return lists.SortedUnion(ids)
 }
 
-// findJointPauses attributes pauses in logs without a node id. If as many processes resumed
-// together as the captures have nodes, each node was paused, whichever log is whose. The result
-// then maps the shortest of these pauses to the nodes whose logs are not identified.
+// findJointPauses attributes the pauses in unidentified logs to nodes. If as many processes resumed
+// together as the captures have nodes, then every node was paused, no matter which log belongs to
+// which node.
+//
+// For each such group, the result maps the message about the shortest pause to the nodes that
+// reported no pause in an identified log.
 func findJointPauses(logs *logIndex, rosters rosterList) map[message][]cluster.NodeID {
 	jointPauses := make(map[message][]cluster.NodeID)
 	resumption := func(m message) (serverlog.Kind, Interval) { return m.Kind, Interval{From: m.Time, To: m.Time} }
@@ -203,8 +207,8 @@ func findJointPauses(logs *logIndex, rosters rosterList) map[message][]cluster.N
 	return jointPauses
 }
 
-// peerDiscovery is how long after its roles have started a node has logged each running peer as
-// alive. A peer is a suspect for 5 s first.
+// peerDiscovery is the time that a node needs, after its roles have started, to log every running
+// peer as alive. Each peer counts as a suspect for 5 s first.
 const peerDiscovery = 7 * second
 
 // isMemberAt reports whether n may have been a part of the cluster at the given time.
@@ -227,8 +231,9 @@ func (ns *nodeStates) metadataMembersAt(at Time) []cluster.NodeID {
 	return changed[max(0, countBefore(changed, at+1)-1)].Nodes
 }
 
-// namesAllNodes reports whether the input would mention each node of the cluster. A calm log
-// mentions no peer, so that takes a capture, or the log of a process from its start.
+// namesAllNodes reports whether the input is certain to mention every node of the cluster. A log in
+// which nothing happens mentions no peer, so that requires a capture, or the log of some process
+// from its start.
 func namesAllNodes(logs *logIndex, rosters rosterList) bool {
 	isFromStart := func(m message) bool { return m.Process.HasStart }
 	hasMetPeers := func(m message) bool { return m.Process.LastTime > m.Time+peerDiscovery }
@@ -283,8 +288,9 @@ func (ns *nodeStates) findMetadataQuorumLosses() []Interval {
 // for up to five minutes.
 const maxRestartDelay = 6 * minute
 
-// findLostDisks returns a risk for each time that a node started without its data, as the node
-// itself or a metadata server logged. intact has the times of the captures that show no risk.
+// findLostDisks returns an incident for each time that a node started without its data, according
+// to its own log or that of a metadata server. intact lists the times of the captures that show no
+// risk to data, which can end such an incident.
 func (ns *nodeStates) findLostDisks(intact []Window) []Incident {
 	reports := lists.Filter(ns.logs.messages, func(m message) bool {
 		return m.Kind == serverlog.PeerDiskReplaced || m.Reason == serverlog.ReasonDataLost
@@ -301,7 +307,8 @@ func (ns *nodeStates) findLostDisks(intact []Window) []Incident {
 		if id != 0 {
 			risk.Nodes = []cluster.NodeID{id}
 		}
-		// The exit that the loss caused does not date the loss.
+		// The disk was lost no earlier than the beginning of the preceding downtime, unless that downtime
+		// is the exit which the loss itself caused.
 		d := node.downtimeSeenIn(exactly(first.From))
 		if d != nil && (d.Cause != Exited || d.From < first.From-timeTolerance) {
 			risk.Began = risk.Began.narrowedTo(Window{Earliest: d.beginning().Earliest})
@@ -313,16 +320,17 @@ func (ns *nodeStates) findLostDisks(intact []Window) []Incident {
 	})
 }
 
-// A clusterView is all that is known about the nodes: their states, how far the logs cover them,
-// and when they certainly did not work. Stoppages, partitions, events and defects follow from it.
+// A clusterView combines all that is known about the nodes: their downtimes, how far the logs cover
+// them, and when they certainly did not work. The stoppages, the outages of partitions, the events
+// and the defects of the logs are derived from it.
 type clusterView struct {
 	*nodeStates
 	coverage
 	absences absences
 }
 
-// wouldLogElections reports whether each node that may have worked during span has its log in the
-// input, so that no partition got a leader unnoticed.
+// wouldLogElections reports whether the input contains the log of every node that may have worked
+// during span, so that no partition can have elected a leader unnoticed.
 func (cv *clusterView) wouldLogElections(span Interval) bool {
 	isAccountedFor := func(n *nodeHistory) bool {
 		logged := min(n.logCoverageStart(), span.end())
@@ -341,7 +349,8 @@ var failedWriteKinds = []serverlog.Kind{
 	serverlog.AppendWaveFailed, serverlog.ReconfigurationFailed, serverlog.LeaderElectionFailed,
 }
 
-// isFailedWrite reports whether a working node logged in m that a partition cannot write.
+// isFailedWrite reports whether m states that a partition cannot write, and comes from a node that
+// was not out of service itself.
 func (cv *clusterView) isFailedWrite(m message) bool {
 	return slices.Contains(failedWriteKinds, m.Kind) && !cv.node(m.Process.Node.ID).isOutOfService(m.Time)
 }

@@ -27,7 +27,8 @@ func unavailabilitiesOf(partitions []Partition) (all []unavailability) {
 	return all
 }
 
-// An outage is a group of related unavailability intervals.
+// An outage is a group of unavailability intervals that belong together, such as those of all
+// partitions that stopped at the same time.
 type outage []unavailability
 
 // groupOutages sorts intervals by key and groups those whose key is within tolerance of the first
@@ -91,8 +92,8 @@ func (t *Timeline) describeGroup(o outage) string {
 	return describePartitions(partitionIDs(o), t.partitionCount(o[0].From))
 }
 
-// describePartitions names sorted partitions, as in "partitions 1-3" or "41 of 128 partitions".
-// total is 0 if it is unknown.
+// describePartitions formats the sorted ids as "partitions 1-3" or, if that would be too long, as
+// "41 of 128 partitions". total is the number of partitions in the cluster, or 0 if it is unknown.
 func describePartitions(ids []cluster.PartitionID, total int) string {
 	if len(ids) == 2 {
 		return "partitions " + wording.JoinAnd(ids)
@@ -107,13 +108,13 @@ func describePartitions(ids []cluster.PartitionID, total int) string {
 	return fmt.Sprintf("%d of %s", len(ids), wording.Count(total, "partition"))
 }
 
-// A loggedOutage is a period in which the server logs show a stoppage, or any partition as
-// unavailable.
+// A loggedOutage is a continuous period in which, according to the server logs, no node worked or
+// some partition was unavailable.
 type loggedOutage struct {
 	Interval
-	parts     outage     // empty if the logs name no partition
+	parts     outage     // the unavailable partitions; empty if the logs mention none
 	stoppages []stoppage // empty if only the leaders show the outage
-	causes    []Downtime // those that began the outage, in order
+	causes    []Downtime // the downtimes that began the outage, in order
 }
 
 // isTotal reports whether no node worked at some time of the outage. o may be nil.
@@ -121,7 +122,8 @@ func (o *loggedOutage) isTotal() bool {
 	return o != nil && slices.ContainsFunc(o.stoppages, func(s stoppage) bool { return s.isTotal })
 }
 
-// isConcernedBy reports whether e is about a partition of the outage, or about none in particular.
+// isConcernedBy reports whether the event e may be relevant to the outage: e is about one of its
+// partitions or about no particular partition, or no node worked.
 func (o *loggedOutage) isConcernedBy(e *Event) bool {
 	return len(e.Partitions) == 0 || o.isTotal() || intersects(e.Partitions, partitionIDs(o.parts))
 }
@@ -131,19 +133,22 @@ func (o *loggedOutage) beginsWithAllNodes() bool {
 	return slices.ContainsFunc(startingNear(o.stoppages, o.From), func(s stoppage) bool { return s.isTotal })
 }
 
-// isHandover reports whether the outage began with a change of leader or segment while most nodes
-// worked. A long wait for a segment does not count, because it may be the end of a longer outage.
+// isHandover reports whether the outage began with a change of leader or of segment while most
+// nodes worked, so that the logs show its real start. A long wait for a segment does not count,
+// because it may be the end of a longer outage.
 func (o *loggedOutage) isHandover() bool {
 	isShort := o.length() < minNotableOutage && (!o.AtLeast || o.isSegmentWait())
 	return len(o.stoppages) == 0 && (isShort || o.beginsWithLeader && !o.hasOpenStart())
 }
 
-// isSegmentWait reports whether each lower bound in the outage is a completed wait for a segment.
+// isSegmentWait reports whether the only intervals of the outage with an uncertain length are waits
+// for a new segment that have a known end, but may have followed an unlogged failure.
 func (o *loggedOutage) isSegmentWait() bool {
 	return lists.All(o.parts, func(u unavailability) bool { return !u.AtLeast || u.followsUnknown && u.endsBy == 0 })
 }
 
-// followedBy returns the outage that consists of o and next. Either may be nil.
+// followedBy returns one outage that extends from the start of o to the end of next. If either is
+// nil, it returns the other.
 func (o *loggedOutage) followedBy(next *loggedOutage) *loggedOutage {
 	if o == nil || next == nil {
 		return cmp.Or(o, next)
@@ -154,7 +159,8 @@ func (o *loggedOutage) followedBy(next *loggedOutage) *loggedOutage {
 	return &joined
 }
 
-// loggedOutages returns an incident for each loggedOutage, in order.
+// loggedOutages returns an incident for each outage that the server logs show, in the order of
+// time. Overlapping outages of different partitions form one incident.
 func (t *Timeline) loggedOutages() (incidents []*Incident) {
 	parts := unavailabilitiesOf(t.Partitions)
 	slices.SortStableFunc(parts, compareStartTimes)
@@ -178,8 +184,9 @@ func (t *Timeline) loggedOutages() (incidents []*Incident) {
 	return incidents
 }
 
-// newLoggedOutage returns the outage that lasts for span. all are the sorted outages of all
-// partitions.
+// newLoggedOutage returns the outage for the given span, with the unavailable partitions, the
+// stoppages and the downtimes that belong to it. all lists the unavailability intervals of all
+// partitions, sorted by their start.
 func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedOutage {
 	o := &loggedOutage{
 		Interval:  span,
@@ -200,7 +207,8 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 	if o.endsBy <= o.end() {
 		o.endsBy = 0
 	}
-	// Late gossip does not date an outage that may have begun earlier.
+	// Do not present late gossip as the cause if a node really failed, or if the outage may have begun
+	// earlier.
 	failures := lists.Filter(o.causes, func(d Downtime) bool { return !d.mayBeLateGossip() })
 	if len(failures) > 0 || o.hasOpenStart() {
 		o.causes = failures
@@ -209,7 +217,8 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 	return o
 }
 
-// incidentOf returns the incident of a logged outage, with the bounds that the captures add.
+// incidentOf converts a logged outage to an Incident. Where the logs do not show its beginning or
+// its end, captures that observed a working cluster supply the bounds.
 func (t *Timeline) incidentOf(o *loggedOutage) *Incident {
 	end := cmp.Or(o.To, t.To)
 	incident := &Incident{logged: o, Partitions: partitionIDs(o.parts), Period: Period{
@@ -236,13 +245,16 @@ func (t *Timeline) incidentOf(o *loggedOutage) *Incident {
 	return incident
 }
 
-// endByCaptures ends an outage that lasts to the end of the logs, if a capture observed service.
+// endByCaptures marks a logged outage that lasts to the end of the logs as Resolved, if a later
+// capture observed a working cluster.
 func (t *Timeline) endByCaptures(incident *Incident) {
 	end, since := t.To, incident.logged.From
 	for _, part := range incident.logged.parts {
 		since = max(since, part.From)
 	}
-	// If a capture observed service before the logs end, they lack the recovery.
+	// If a capture observed a working cluster before the logs end, the logs lack the recovery. The
+	// outage is then certain only until the time at which the last of its partitions became
+	// unavailable.
 	served := startingBetween(t.captured.served, since+timeTolerance, end)
 	if len(served) > 0 && served[0].Latest < end {
 		incident.LastSeen, incident.seen.Latest = since, since
@@ -252,21 +264,22 @@ func (t *Timeline) endByCaptures(incident *Incident) {
 	}
 }
 
-// beginningOf returns when a logged outage began.
+// beginningOf returns the bounds of the time at which a logged outage began. The window is exact
+// unless the logs may have missed an earlier failure.
 func (t *Timeline) beginningOf(o *loggedOutage) Window {
 	began := exactly(o.From)
 	switch {
 	case slices.ContainsFunc(o.causes, func(d Downtime) bool { return d.AtLeast }),
 		slices.ContainsFunc(startingNear(o.stoppages, o.From), func(s stoppage) bool { return s.AtLeast }):
 		began.Earliest = min(earliestBeginning(o.causes), o.From)
-	case o.isHandover(): // the logs have its start, whatever else they lack
+	case o.isHandover(): // the logs show its start, even if they are incomplete
 	case len(o.causes) == 0:
 		mayBeRecovery := (t.logged.beginsWithRestart || t.logged.beginsMidRun) &&
 			o.From < t.logged.lateLogsSince+maxRecoveryTime
 		if mayBeRecovery || o.hasOpenStart() || !t.showsAllPartitions(o.From) {
 			began.Earliest = 0 // the logs may show only its end
 		}
-	// Unknown leaders may have failed with the first node.
+	// Partitions whose leaders are unknown may have stopped as soon as the first node failed.
 	case len(o.stoppages) > 0 && (t.logged.beginsMidRun || !t.showsAllPartitions(o.From)):
 		first := o.causes[0].From
 		if lost := firstOverlap(t.MetadataQuorumLosses, began.interval()); lost != nil {
@@ -285,8 +298,10 @@ func (t *Timeline) beginningOf(o *loggedOutage) Window {
 	return began
 }
 
-// earliestBeginning returns the last line that any node wrote before those of downtimes that
-// nothing dates, or 0. The writer of that line would have logged an earlier crash of the others.
+// earliestBeginning returns the earliest time at which the given downtimes can have begun, if some
+// of them are crashes that no peer logged. Otherwise it returns 0. That time is the last line that
+// any of the crashed nodes wrote, because its writer would have logged an earlier crash of the
+// others.
 func earliestBeginning(downtimes []Downtime) (lastLine Time) {
 	for _, d := range downtimes {
 		lastLine = max(lastLine, d.lastAlive)
@@ -294,7 +309,8 @@ func earliestBeginning(downtimes []Downtime) (lastLine Time) {
 	return lastLine
 }
 
-// unloggedPartitions returns the partitions of an outage that only captures show as unavailable.
+// unloggedPartitions returns the partitions of the outage i that the captures show as unavailable,
+// but the server logs do not.
 func (i *Incident) unloggedPartitions() []cluster.PartitionID {
 	if i.logged == nil {
 		return i.Partitions
@@ -303,8 +319,9 @@ func (i *Incident) unloggedPartitions() []cluster.PartitionID {
 	return lists.Filter(i.Partitions, func(id cluster.PartitionID) bool { return !lists.HasSorted(logged, id) })
 }
 
-// showsExtent reports whether the server logs show the state of the partitions that are not among
-// the sorted ids during the outage o.
+// showsExtent reports whether the server logs show the state of every partition other than the
+// given ones at the beginning of the outage o. If they do not, the outage may have affected further
+// partitions. ids must be sorted.
 func (t *Timeline) showsExtent(o *loggedOutage, ids []cluster.PartitionID) bool {
 	start := Interval{From: o.From, To: o.From + minOutage}
 	return len(o.stoppages) == 0 && t.logged.hasAllLogs(start) && lists.All(t.Partitions, func(p Partition) bool {
@@ -313,7 +330,8 @@ func (t *Timeline) showsExtent(o *loggedOutage, ids []cluster.PartitionID) bool 
 	})
 }
 
-// showsAllPartitions reports whether the server logs have the state of each partition around a time.
+// showsAllPartitions reports whether the server logs show the state of every partition within
+// timeTolerance of the given time.
 func (t *Timeline) showsAllPartitions(at Time) bool {
 	around := Interval{From: at - timeTolerance, To: at + timeTolerance}
 	return t.logged.hasAllLogs(around) &&

@@ -13,7 +13,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A healthModel is an analyze.Model that can show a loss of data which no finding reports.
+// A healthModel is an analyze.Model that also knows the health of the cluster, as that of package
+// diagnosis does. It can reveal a loss of data that no finding reports.
 type healthModel interface {
 	// Find returns the condition of the given kind, or the zero value.
 	Find(health.Kind) health.Condition
@@ -29,7 +30,8 @@ func (o *observation) partitionsWith(kind health.Kind) []cluster.PartitionID {
 	return nil
 }
 
-// service returns the observed availability, or else the one that follows from the configuration.
+// service returns the availability of the cluster as observed or, for a capture without live state,
+// as it follows from the metadata.
 func (o *observation) service() statediff.HealthValue {
 	return cmp.Or(o.state.HealthOf(statediff.ServiceFact), o.state.HealthOf(statediff.ConfiguredServiceFact))
 }
@@ -40,19 +42,21 @@ func (o *observation) showsRisk() bool {
 	return o.state.HealthOf(statediff.DataFact) == statediff.DataAtRisk || o.hasLostRecords()
 }
 
-// rulesOutOutageOf reports whether the health of o excludes the outage that other shows.
+// rulesOutOutageOf reports whether o proves that the outage in other did not exist when o was
+// taken: the cluster is available in o, and o is not a mere export while other is a full capture.
 func (o *observation) rulesOutOutageOf(other *observation) bool {
 	isAvailable := o.state.IsServing() || o.service() == statediff.Available || o.service() == statediff.Degraded
 	return isAvailable && !o.showsLessThan(other)
 }
 
-// rulesOutRiskOf reports whether the health of o excludes the risk that other shows.
+// rulesOutRiskOf reports whether o proves that the risk to data in other did not exist when o was
+// taken: o shows no risk, and is not a mere export while other is a full capture.
 func (o *observation) rulesOutRiskOf(other *observation) bool {
 	return o.state.HealthOf(statediff.DataFact).ShowsNoRisk() && !o.showsLessThan(other)
 }
 
-// newIncident returns the incident that now shows. It began after the last capture that rules it
-// out.
+// newIncident returns an incident with the given impact that is first seen in now. Its earliest
+// start is the last witness for which rulesOut is true, if there is one.
 func (h *historian) newIncident(impact Impact, now *observation, rulesOut func(o, now *observation) bool) *Incident {
 	incident := &Incident{Period: Period{Impact: impact, Began: Window{Latest: now.taken.Latest}}}
 	if before := h.lastWitness(func(o *observation) bool { return rulesOut(o, now) }); before != nil {
@@ -62,8 +66,9 @@ func (h *historian) newIncident(impact Impact, now *observation, rulesOut func(o
 	return incident
 }
 
-// followOutage records the outage that now shows, or the end of the earlier ones. Which captures
-// show the same outage is decided later, with the server logs.
+// followOutage records the outage that now shows. If now proves a recovery instead, it ends the
+// open outages. Each capture gets its own entry: narrowAndJoinOutages later decides, with the help
+// of the server logs, which entries are the same outage.
 func (h *historian) followOutage(now *observation, current currentErrors) {
 	open := h.captured.outages[h.endedOutages:]
 	if now.showsOutage() {
@@ -120,7 +125,9 @@ func (h *historian) addOutage(now *observation, current currentErrors) {
 	if others := h.deadNodeLabels(now); len(sighting.down) == 0 && len(others) > 0 {
 		sighting.details = wording.ListWithVerb(others, "was", "were") + " down or unreachable as well."
 	}
-	if len(sighting.down) > 0 { // a node that is merely being drained does no harm until others fail
+	// If nodes are down, keep only the causes that are a removed or absent node or a risk to data. A
+	// node that is merely being drained does no harm until others fail.
+	if len(sighting.down) > 0 {
 		sighting.causes = lists.Filter(sighting.causes, func(p *ErrorPeriod) bool {
 			isRemoved := p.Node != 0 && !slices.Contains(registeredNodes(now.Snapshot), p.nodeID())
 			return isRemoved || p.isAboutMember || p.Impact == ImpactData
@@ -130,14 +137,16 @@ func (h *historian) addOutage(now *observation, current currentErrors) {
 	h.captured.outages = append(h.captured.outages, sighting)
 }
 
-// exceedsFirstError reports whether the outage has partitions that its most relevant error names
-// neither themselves nor by their logs.
+// exceedsFirstError reports whether the outage affects more partitions than its most relevant error
+// covers, counting both the partitions and the logs of that error. The title of the error then
+// understates the outage.
 func (i *Incident) exceedsFirstError() bool {
 	return len(i.Partitions) > 0 && len(i.Partitions) > len(i.errors[0].partitions)+i.errors[0].logCount
 }
 
-// markStoreFault marks the error about the metadata store in the outage that now shows, unless it is
-// only a side effect of dead nodes. The server logs need not show such a fault, and do not date it.
+// markStoreFault sets isStoreFault in the error about the metadata quorum, if sighting, the outage
+// in now, contains one. It does not if that error is only a side effect of dead nodes. The server
+// logs may not show a fault of the store, so they are not used to date or to replace such an error.
 func markStoreFault(sighting *Incident, now *observation) {
 	for i, p := range sighting.errors {
 		isMainSymptom := i == 0
@@ -148,7 +157,8 @@ func markStoreFault(sighting *Incident, now *observation) {
 	}
 }
 
-// deadNodeLabels returns the labels of the nodes that are down in now, whatever their effect.
+// deadNodeLabels returns the display names of all nodes that are down in now, whether or not they
+// cause an outage.
 func (h *historian) deadNodeLabels(now *observation) (labels []string) {
 	for _, f := range now.state.Findings {
 		if id := f.Subject.Node; id != nil && f.Rule == lint.RuleNodeDead {
@@ -158,8 +168,9 @@ func (h *historian) deadNodeLabels(now *observation) (labels []string) {
 	return labels
 }
 
-// outageCauses returns the errors that explain the outage of now, and that no other error explains.
-// Those about a node, such as its removal, come first. Dead nodes are omitted.
+// outageCauses returns the root causes of the outage in now: the errors that explain it, and that
+// no other error explains. Errors about a node, such as its removal, come first. Errors that only
+// state that a node is dead are omitted.
 func (current currentErrors) outageCauses(now *observation) (causes []*ErrorPeriod) {
 	byFingerprint := make(map[string]*ErrorPeriod)
 	for _, f := range now.state.Findings {
@@ -183,12 +194,14 @@ func (current currentErrors) outageCauses(now *observation) (causes []*ErrorPeri
 	return causes
 }
 
-// followRisks follows the risks to data that the health of now shows, but no error reports:
-// replicas that are ahead of their logs, and any other.
+// followRisks begins, prolongs or ends the risks to data that the health of now shows, but that no
+// error reports. It tracks two incidents: h.openLoss for replicas that are ahead of their logs, and
+// h.openRisk for any other risk.
 func (h *historian) followRisks(now *observation, current currentErrors) {
 	ahead := now.partitionsWith(health.ReplicasAhead)
 	h.openLoss = h.followRisk(h.openLoss, now, len(ahead) > 0, func(o, other *observation) bool {
-		// Such a replica stops its partition, or is parked.
+		// A replica that is ahead of its log either stops its partition or is parked, so a capture with
+		// neither rules it out.
 		isServedWithoutLoss := o.state.IsServing() && len(o.partitionsWith(health.ReplicasParked)) == 0
 		return isServedWithoutLoss || o.rulesOutRiskOf(other)
 	})
@@ -209,8 +222,9 @@ func (h *historian) followRisks(now *observation, current currentErrors) {
 	h.openRisk = h.followRisk(h.openRisk, now, now.showsRisk() && !isExplained, (*observation).rulesOutRiskOf)
 }
 
-// followRisk begins, prolongs or ends a risk with now. It takes and returns the open incident, or
-// nil.
+// followRisk updates one risk with the observation now. risk is the open incident, or nil, and the
+// result is its new value. If isShown is true, now shows the risk, which begins or continues.
+// Otherwise the risk ends if, according to rulesOut, now proves that it is gone.
 func (h *historian) followRisk(
 	risk *Incident, now *observation, isShown bool, rulesOut func(o, other *observation) bool,
 ) *Incident {

@@ -17,11 +17,11 @@ type leadership struct {
 	*nodeHistory
 	epoch    uint64 // 0 for releases that do not log their leaders
 	indirect bool   // known only from the previous leader or from the leader's later activity
-	rivals   uint64 // the number of campaigns that were lost to this one, each with an epoch of its own
+	rivals   uint64 // how many campaigns lost to this leader; each used up an epoch
 }
 
-// directlyFollows reports whether l has the epoch after previous and its own rivals, so that no
-// other node led in between.
+// directlyFollows reports whether the epochs prove that no other node led between previous and l:
+// the epoch of l is the next one, apart from those that its rivals used up.
 func (l leadership) directlyFollows(previous leadership) bool {
 	return previous.epoch != 0 && previous.epoch < l.epoch && l.epoch <= previous.epoch+l.rivals+1
 }
@@ -37,9 +37,9 @@ func (l leadership) isOwnStop(m message) bool {
 	return m.Kind == serverlog.ProcessorStopped && m.Process.Node.ID == l.ID
 }
 
-// loggedLeaderships returns the leaderships that the messages name explicitly, one per epoch, in
-// epoch order. The line of the leader itself dates a leadership, if the logs have that line. No
-// restore may lie between the messages.
+// loggedLeaderships returns the leaderships that the messages of one partition state explicitly,
+// one per epoch, sorted by epoch. A leadership begins at the message of the new leader or, if the
+// logs lack that, at the message of its predecessor. No restore may lie between the messages.
 func (pa *partitionAnalyzer) loggedLeaderships(messages []message) (leaderships []leadership) {
 	rivals := make(map[uint64]uint64) // by the epoch of the winner
 	for _, entry := range messages {
@@ -75,7 +75,8 @@ func (pa *partitionAnalyzer) loggedLeaderships(messages []message) (leaderships 
 // then on.
 func (pa *partitionAnalyzer) inferLeaderships(messages []message) []leadership {
 	var replicas []cluster.NodeID
-	if pa.areAllNodesNamed { // any node may be a replica until a message names the replica set
+	// Until a message lists the replica set, any node may be a replica.
+	if pa.areAllNodesNamed {
 		replicas = slices.AppendSeq(pa.unmentionedNodes(pa.logs.from), maps.Keys(pa.nodes))
 	}
 	if i := slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ReplicaSetChanged }); i >= 0 {
@@ -227,16 +228,17 @@ func (in *leaderInference) lastDowntimeOfAll(nodes []cluster.NodeID, at Time) *D
 
 // A partition does not serve while a node campaigns for its leadership: the old leader steps down
 // when the candidate announces itself, often without a log line. Measured with Restate 1.7.12 and
-// 1.8.1, no request was both sent and answered within a won campaign of 5 s or more.
+// 1.8.1: during successful campaigns of 5 s or more, no request was both sent and answered.
 //
 // The first campaign on Restate 1.8 includes the migration of the partition to vqueues.
 
 const (
-	// maxConcessionDelay is how long after the winner of a campaign a running loser logs its end.
-	// It took up to 9 s with Restate 1.8.1, and under 1 s after campaigns of about 10 s.
+	// maxConcessionDelay is the longest time between the victory of one candidate and the moment at
+	// which a running rival logs its defeat. It took up to 9 s with Restate 1.8.1, and under 1 s after
+	// campaigns of about 10 s.
 	maxConcessionDelay = 10 * second
-	// firstEpoch is the leader epoch of the first campaign for a partition. Nodes that start
-	// together compete, so the first campaign to succeed may have one up to maxStartupEpoch.
+	// firstEpoch is the leader epoch of the first campaign for a partition. Nodes that start together
+	// compete, so the first successful campaign may have any epoch up to maxStartupEpoch.
 	firstEpoch, maxStartupEpoch = 2, 4
 )
 
@@ -291,8 +293,9 @@ func newElection(messages []message) election {
 	return e
 }
 
-// migration returns the time in which the winner of e logged a migration during e, or the zero
-// value. migrations are the Migrating messages of the partition, which followers log too.
+// migration returns the time during the election e in which its winner logged that it was migrating
+// the partition, or the zero value. migrations are all Migrating messages of the partition,
+// including those of followers.
 func (e election) migration(migrations []message) (logged Window) {
 	count := countBefore(migrations, e.end()+1)
 	for _, m := range migrations[max(0, count-maxMessagesPerQuery):count] {
@@ -327,8 +330,9 @@ func (pa *partitionAnalyzer) addCampaigns(partition *Partition, messages []messa
 	}
 }
 
-// precedesFirstLeader reports whether the campaign for epoch that began at the given time is a part
-// of the first start of a cluster. victories are the BecameLeader messages of the partition.
+// precedesFirstLeader reports whether a campaign belongs to the first start of the cluster, when
+// the partition had never had a leader. Such a campaign is not an outage. The campaign began at the
+// given time, for the given epoch. victories are the BecameLeader messages of the partition.
 func (pa *partitionAnalyzer) precedesFirstLeader(began Time, epoch uint64, victories []message) bool {
 	if countBefore(victories, began) > 0 {
 		return false
@@ -338,7 +342,8 @@ func (pa *partitionAnalyzer) precedesFirstLeader(began Time, epoch uint64, victo
 	return epoch <= firstEpoch || areAllNodesNew && !mayHaveHadLeader
 }
 
-// addElection adds the slow election e to partition. migration is the result of e.migration.
+// addElection adds the slow election e to the outages of partition, or to its unknown intervals if
+// the logs do not show how it ended. migration is the result of e.migration.
 func (pa *partitionAnalyzer) addElection(partition *Partition, e election, migration Window) {
 	span := waitForCampaign.outage(e.From, e.To)
 	span.beginsWithLeader, span.mayBeRecovery = true, !e.isConceded
@@ -354,16 +359,21 @@ func (pa *partitionAnalyzer) addElection(partition *Partition, e election, migra
 		pa.migrations = append(pa.migrations, unavailability{span, partition.ID})
 	case e.hasServed:
 		partition.addOutage(span)
-	case e.wonAt-e.From >= minNotableOutage: // the logs lack the end, but it was slow until then
+	// The logs lack the end, but the campaign was already slow when it was won.
+	case e.wonAt-e.From >= minNotableOutage:
 		span.To, span.endsBy, span.AtLeast = min(e.wonAt, e.end()), e.end(), true
 		partition.addOutage(span)
-	case e.process != nil, pa.node(e.node).HasLog && !pa.logs.mayOmitLeaders: // the winner would have logged the end
+	// The winner would have logged that it began to serve, so the result is unknown.
+	case e.process != nil, pa.node(e.node).HasLog && !pa.logs.mayOmitLeaders:
 		partition.addUnknown(span)
 	}
 }
 
-// addLostCampaign adds the campaign of the CampaignLost message lost to partition. The loser learns
-// of its defeat late, so the first of victories that has a higher epoch dates the end.
+// addLostCampaign adds to partition the outage during the campaign that the given CampaignLost
+// message reports. The loser learns of its defeat late, so the outage ends with the first victory
+// for a higher epoch than the loser's, if the logs contain one. If they do not, and the loser was
+// down during the campaign, the time counts as unknown instead. victories are the BecameLeader
+// messages of the partition.
 func (pa *partitionAnalyzer) addLostCampaign(partition *Partition, lost message, victories []message) {
 	span := waitForCampaign.outage(lost.Time-lost.Duration, lost.Time)
 	span.beginsWithLeader, span.mayBeRecovery = true, true

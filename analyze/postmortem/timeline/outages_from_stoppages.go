@@ -8,17 +8,18 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// This file derives outages from the state of the nodes, regardless of the leaders. If all nodes
-// are absent, or most are absent and writes fail, that is a stoppage. applyStoppages applies it to
-// the partitions.
+// This file derives outages from the state of the nodes, regardless of the leaders. A stoppage is a
+// time in which no node worked, or in which most nodes were down and writes failed. findStoppages
+// finds these times, and applyStoppages adds the resulting outages to each partition.
 
-// A stoppage is a time in which too few nodes worked. From and To are the certain part of it.
+// A stoppage is a time in which too few nodes worked. It certainly lasted from From to To, and may
+// have been longer.
 type stoppage struct {
 	Interval
 	// isTotal is true if no node worked. Otherwise most nodes were down, and writes failed.
 	isTotal bool
-	// causes are the downtimes that began the stoppage, in order. It is empty if they began
-	// before the logs.
+	// causes are the downtimes that began the stoppage, in order. The list is empty if the nodes went
+	// down before the logs begin.
 	causes []Downtime
 }
 
@@ -27,8 +28,9 @@ func (s stoppage) isTotalBy(cause Cause) bool {
 	return s.isTotal && lists.All(s.causes, func(d Downtime) bool { return d.Cause == cause })
 }
 
-// findStoppages returns the stoppages in order. A total one may overlap one that is not.
-// capturedPartitions is the number of partitions that the captures show, or 0.
+// findStoppages returns the stoppages, sorted by their start. A total stoppage, in which no node
+// worked, may overlap a partial one. capturedPartitions is the number of partitions that the
+// captures show, or 0.
 func (cv *clusterView) findStoppages(capturedPartitions int) (stoppages []stoppage) {
 	var totalUntil, partialUntil Time
 	for _, at := range cv.absences.begunBy {
@@ -36,7 +38,7 @@ func (cv *clusterView) findStoppages(capturedPartitions int) (stoppages []stoppa
 			continue
 		}
 		c := cv.takeCensus(at)
-		// Logs that merely begin with the restart of all nodes have no cause, and show no downtime.
+		// Require a cause: logs that merely begin with the restart of all nodes do not show a downtime.
 		if until := c.downUntil(c.nodes, len(c.nodes)); until != 0 && cv.areAllNodesNamed && len(c.causes) > 0 {
 			stoppages, totalUntil = append(stoppages, cv.newStoppage(c, until, true)), until
 		} else if until := cv.majorityDownUntil(c); at > partialUntil && cv.haveWritesFailed(at, until) &&
@@ -54,9 +56,9 @@ func (cv *clusterView) findStoppages(capturedPartitions int) (stoppages []stoppa
 	return stoppages
 }
 
-// findTotalIsolations returns the stoppages in which no running node reached another. An isolation
-// is not an absence, because gossip can fail while requests succeed, as with a wrong clock. So this
-// also takes a failed write.
+// findTotalIsolations returns the stoppages in which no running node could reach another. An
+// isolation does not prove that a node did not work, because gossip can fail while requests
+// succeed, as with clock skew. So such a stoppage also requires a failed write.
 func (cv *clusterView) findTotalIsolations() (stoppages []stoppage) {
 	var lastEnd Time
 	for _, d := range cv.downtimes {
@@ -90,8 +92,8 @@ func (cv *clusterView) takeIsolationCensus(at Time) census {
 	return c
 }
 
-// isolationFrom returns the downtime of n at the given time if n had lost at least the given number
-// of peers in a network partition, and otherwise nil.
+// isolationFrom returns the downtime of n at the given time, if a network partition had cut n off
+// from at least the given number of peers. Otherwise it returns nil.
 func (n *nodeHistory) isolationFrom(peers int, at Time) *Downtime {
 	d := n.lastDowntime(at)
 	if d == nil || d.Cause != Isolated || d.end() <= at {
@@ -103,8 +105,9 @@ func (n *nodeHistory) isolationFrom(peers int, at Time) *Downtime {
 	return d
 }
 
-// shuttingDownUntil returns the time of the last message about the shutdown with which the downtime
-// d of n began, or 0. No other process of n can have worked before it.
+// shuttingDownUntil returns the time of the last message about the shutdown that began the downtime
+// d of n. It returns 0 if d did not begin with a logged shutdown. No new process of n can have
+// worked before that time.
 func (n *nodeHistory) shuttingDownUntil(d *Downtime) (until Time) {
 	p := n.processAt(d.From)
 	if p == nil || d.Cause != Stopped && d.Cause != Exited {
@@ -121,11 +124,11 @@ func (n *nodeHistory) shuttingDownUntil(d *Downtime) (until Time) {
 	return until
 }
 
-// A census is the state of all nodes at one time.
+// A census records which nodes were down at one time, and for how long. See takeCensus.
 type census struct {
 	at    Time
-	nodes []cluster.NodeID // all that may have been a part of the cluster; 0 for one without an id
-	// down has the nodes that are shown to be down, and until when each of them certainly was.
+	nodes []cluster.NodeID // all possible members of the cluster; 0 for an unidentified one
+	// down maps each node that was certainly down to the time until which that is certain.
 	down   map[cluster.NodeID]Time
 	causes []Downtime // the downtimes that have just begun, or may have, in order
 	// hasOpenStart is true if the input does not show when the last nodes went down.
@@ -155,19 +158,22 @@ func (cv *clusterView) takeCensus(at Time) census {
 			c.hasOpenStart = c.hasOpenStart || a.downtime.AtLeast
 		}
 	}
-	// A log without a node id is that of a further node, unless a known one lacks a log.
+	// Count each unidentified log as a further running node, unless it can belong to a known node that
+	// has no log.
 	unlogged := lists.Filter(c.nodes, func(id cluster.NodeID) bool { return c.down[id] == 0 && !cv.node(id).HasLog })
 	c.nodes = append(c.nodes, make([]cluster.NodeID, max(0, len(cv.unidentifiedSurvivors(at))-len(unlogged)))...)
 	slices.SortStableFunc(c.causes, compareStartTimes)
 	return c
 }
 
-// witnessedUntil returns until when a node that works at the given time would have logged the
-// return of a peer. Without such a node, it returns that time.
+// witnessedUntil returns the time until which the return of a node would certainly appear in the
+// logs, because some peer that works at the given time keeps running and logging. If there is no
+// such peer, it returns the given time.
 func (cv *clusterView) witnessedUntil(at Time) Time {
 	until := at
 	for _, n := range cv.sortedNodes {
-		// A calm node logs nothing before the failure of a peer.
+		// A log may begin a little later, because a node with nothing to report logs nothing before the
+		// failure of a peer.
 		if n.logCoverageStart() > at+timeTolerance || cv.absences.at(n.ID, at) != nil || n.isDown(at, 0) {
 			continue
 		}
@@ -189,14 +195,16 @@ func (cv *clusterView) witnessedUntil(at Time) Time {
 	return until
 }
 
-// unidentifiedSurvivors returns the logs without a node id that go on after the given time.
+// unidentifiedSurvivors returns the spans of the unidentified logs that cover the given time and
+// continue after it. Each belongs to a node that kept running.
 func (cv *clusterView) unidentifiedSurvivors(at Time) []Interval {
 	return lists.Filter(cv.logs.unidentified.spans, func(log Interval) bool {
 		return log.From <= at+timeTolerance && at+timeTolerance < log.To
 	})
 }
 
-// downUntil returns until when at least count of nodes were down, or 0 if fewer were down.
+// downUntil returns the time until which at least count of the given nodes stayed down. It returns
+// 0 if fewer were down at the time of the census.
 func (c census) downUntil(nodes []cluster.NodeID, count int) Time {
 	if count < 1 {
 		return 0
@@ -206,8 +214,10 @@ func (c census) downUntil(nodes []cluster.NodeID, count int) Time {
 	return ends[len(ends)-count]
 }
 
-// majorityDownUntil returns until when no majority worked, or 0 if one may have. It counts the
-// metadata servers or, if the logs do not name them, the nodes that were not shut down long ago.
+// majorityDownUntil returns the time until which too many nodes were down for a majority, or 0 if a
+// majority may have worked at the time of c. It counts the metadata servers. If the logs do not
+// list them, it counts all nodes, except those that were shut down permanently more than a minute
+// ago.
 func (cv *clusterView) majorityDownUntil(c census) Time {
 	voters := cv.metadataMembersAt(c.at)
 	if voters == nil {
@@ -219,8 +229,9 @@ func (cv *clusterView) majorityDownUntil(c census) Time {
 	return c.downUntil(voters, len(voters)-cluster.Majority(len(voters))+1)
 }
 
-// mayBeOneOfThree reports whether only one node is down in c, and the input may omit a node that
-// forms a majority with the other. An excerpt of a log names only the peers that failed.
+// mayBeOneOfThree reports whether only one node is down in c, and the input may omit a running
+// node. An excerpt of a log mentions only the peers that failed. So what looks like one node of two
+// may be one of three, and the other two still form a majority.
 func (cv *clusterView) mayBeOneOfThree(c census) bool {
 	return len(c.down) == 1 && !cv.areAllNodesNamed && cv.metadataMembersAt(c.at) == nil
 }
@@ -247,8 +258,9 @@ func (cv *clusterView) newStoppage(c census, until Time, isTotal bool) stoppage 
 	return s
 }
 
-// mayLackRecovery reports whether s is total, and may have stopped partitions that the logs do not
-// name. Nothing shows when those served again. capturedPartitions is as for findStoppages.
+// mayLackRecovery reports whether s is a total stoppage that may have stopped partitions which the
+// logs never mention. Nothing then shows when these partitions served again. capturedPartitions is
+// as for findStoppages.
 func (cv *clusterView) mayLackRecovery(s stoppage, capturedPartitions int) bool {
 	if !s.isTotal || s.To == 0 || s.isTotalBy(Paused) {
 		return false
@@ -258,10 +270,12 @@ func (cv *clusterView) mayLackRecovery(s stoppage, capturedPartitions int) bool 
 }
 
 // An idle leader does not log that it cannot write (Restate 1.8.1), and server logs do not list the
-// nodesets. So while any log may lack a write quorum, a silent partition is not known to serve.
+// nodesets. So while any replicated log may lack a write quorum, the absence of messages about a
+// partition does not prove that it serves. Such times are called quorum doubts.
 
-// findQuorumDoubts returns the times in which a log may have had no write quorum, in order: no
-// majority of the nodes worked, or appends to some log failed for lack of a node that was down.
+// findQuorumDoubts returns, in order, the times in which some replicated log may have had no write
+// quorum. Either no majority of the nodes worked, or appends to some log failed because a node was
+// down.
 func (cv *clusterView) findQuorumDoubts() (doubts []Interval) {
 	for _, at := range cv.absences.begunBy {
 		c := cv.takeCensus(at)
@@ -288,9 +302,10 @@ func (cv *clusterView) findQuorumDoubts() (doubts []Interval) {
 	return sortAndMerge(doubts)
 }
 
-// mayBeRetiredAt reports whether n never returns from a downtime that began on request, or more
-// than a minute before the given time. The logs have then probably moved to other nodes. Another
-// server that takes the id is not a return.
+// mayBeRetiredAt reports whether n had probably been taken out of service by the given time, so
+// that the replicated logs had moved to other nodes. That is so if n never returns from a downtime
+// that began on request, or more than a minute earlier. If another server takes over the id, that
+// does not count as a return.
 func (n *nodeHistory) mayBeRetiredAt(at Time) bool {
 	last := n.lastDowntime(at)
 	if last == nil {
@@ -300,12 +315,14 @@ func (n *nodeHistory) mayBeRetiredAt(at Time) bool {
 	return isLastOfHolder && (last.Cause == Stopped || last.From < at-minute)
 }
 
-// maxStoppageIntervals limits the product of stoppages and partitions. Beyond it, only the newest
-// stoppages are listed for each partition. All remain incidents.
+// maxStoppageIntervals limits the number of stoppages times the number of partitions. Beyond the
+// limit, only the newest stoppages are added to each Partition. All stoppages still become
+// incidents.
 const maxStoppageIntervals = 1 << 18
 
-// applyStoppages adds to partition its outage in each stoppage. Where the partition's leaders
-// already account for the end of that outage, they date it.
+// applyStoppages adds to partition the outages that the stoppages caused. If the messages of its
+// leaders already show an outage that reaches the end of a stoppage, the end of that outage is
+// used.
 func (pa *partitionAnalyzer) applyStoppages(partition *Partition, leaderships []leadership, messages []message) {
 	ofLeaders := sortAndMerge(partition.Outages)
 	for _, s := range pa.stoppages[max(0, len(pa.stoppages)-maxStoppageIntervals/len(pa.logs.byPartition)):] {
@@ -322,8 +339,9 @@ func (pa *partitionAnalyzer) applyStoppages(partition *Partition, leaderships []
 	}
 }
 
-// outagesIn returns the intervals in which a partition was unavailable because of s. While some
-// nodes work, that takes a failed write of the partition, or a leader that is down.
+// outagesIn returns the intervals in which a partition was unavailable because of the stoppage s. A
+// total stoppage stops every partition. A partial one counts only if the partition logged a failed
+// write, or lost its leader.
 func (pa *partitionAnalyzer) outagesIn(s stoppage, leaderships []leadership, messages []message) (spans []Interval) {
 	if s.isTotal || pa.hasLostLeader(s, leaderships) {
 		spans = append(spans, pa.untilRecovery(s, s.From, messages))
@@ -345,8 +363,8 @@ func (pa *partitionAnalyzer) outagesIn(s stoppage, leaderships []leadership, mes
 	return sortAndMerge(spans)
 }
 
-// hasLostLeader reports whether the leader of a partition is known at the start of s, and had
-// exited.
+// hasLostLeader reports whether the logs identify the leader of a partition at the start of s
+// beyond doubt, and the shutdown or crash of that leader is one of the causes of s.
 func (pa *partitionAnalyzer) hasLostLeader(s stoppage, leaderships []leadership) bool {
 	count := countBefore(leaderships, s.From)
 	if count == 0 {
@@ -362,8 +380,9 @@ func (pa *partitionAnalyzer) hasLostLeader(s stoppage, leaderships []leadership)
 // logging a reason. It took up to 17 s on a busy host.
 const maxRecoveryTime = 30 * second
 
-// untilRecovery returns the outage of a partition from a time in s until it served again. If the
-// line that shows the recovery may be missing, the outage has an open end after s.
+// untilRecovery returns the outage of a partition that begins at the time from, during the stoppage
+// s, and lasts until the partition's messages show it serving again. If the line that shows the
+// recovery may be missing, the outage is certain only until the end of s, and has an open end.
 func (pa *partitionAnalyzer) untilRecovery(s stoppage, from Time, messages []message) Interval {
 	served, cutOff := pa.nextService(messages, from)
 	span := Interval{From: from, To: zeroIfEndless(served), Explanation: s.Explanation, AtLeast: s.AtLeast}
@@ -375,13 +394,13 @@ func (pa *partitionAnalyzer) untilRecovery(s stoppage, from Time, messages []mes
 		return span
 	}
 	if s.isTotalBy(Paused) {
-		span.To = s.To // the leaders just go on
+		span.To = s.To // after a pause, the leaders simply continue
 		return span
 	}
 	end := min(served, pa.logs.to)
 	explained := partitionDelays(firstMessagesBetween(messages, s.To, end+1), end, briefDowntime)
 	explained = sortAndMerge(append(explained, Interval{To: s.To + maxRecoveryTime}))
-	mayKeepLeader := s.isTotalBy(Isolated) // which then resumes without a message
+	mayKeepLeader := s.isTotalBy(Isolated) // an isolated leader resumes without a message
 	if mayKeepLeader || min(cutOff, explained[0].To) < end || !pa.wouldLogElections(Interval{From: s.To, To: span.To}) {
 		span.To, span.endsBy, span.AtLeast = s.To, served, true
 	}
@@ -391,9 +410,12 @@ func (pa *partitionAnalyzer) untilRecovery(s stoppage, from Time, messages []mes
 // maxRecoveryMessages limits how many messages of a partition are searched for one recovery.
 const maxRecoveryMessages = 1 << 8
 
-// nextService returns when the messages of a partition first show it serving after the given time,
-// or endOfTime. A new leader extends the log first, which is all that releases up to 1.7.2 log.
-// cutOff is the time at which the search reached maxRecoveryMessages, or else endOfTime.
+// nextService returns the first time after the given time at which the messages of a partition show
+// it serving, or endOfTime. The evidence is a new leader, or a new segment: a new leader first adds
+// a segment to the log, and releases up to 1.7.2 log only that.
+//
+// If the search gives up after maxRecoveryMessages, cutOff is the time that it reached. Otherwise
+// cutOff is endOfTime.
 func (pa *partitionAnalyzer) nextService(messages []message, after Time) (served, cutOff Time) {
 	later := startingBetween(messages, after, endOfTime)
 	for i, m := range later {
@@ -417,8 +439,8 @@ func (pa *partitionAnalyzer) nextService(messages []message, after Time) (served
 	return endOfTime, endOfTime
 }
 
-// applyQuorumDoubts marks partition as unknown in each of quorumDoubts, until its messages or a
-// capture show that it serves.
+// applyQuorumDoubts marks the state of partition as unknown during each interval of
+// pa.quorumDoubts, until its messages or a capture show that it serves.
 func (pa *partitionAnalyzer) applyQuorumDoubts(partition *Partition, messages []message) {
 	doubts := pa.quorumDoubts
 	if excess := len(doubts) - max(1, maxStoppageIntervals/len(pa.logs.byPartition)); excess > 0 {

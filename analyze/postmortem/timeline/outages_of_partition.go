@@ -15,8 +15,9 @@ type Partition struct {
 	ID cluster.PartitionID `json:"partition"`
 	// Since is when the partition's first known leader took over, or 0 if no leader is known.
 	Since Time `json:"since"`
-	// Outages are the intervals in which the partition was unavailable. Unknown are those in which
-	// the logs do not show whether it served, as when they do not identify its leader.
+	// Outages are the intervals in which the partition was unavailable. Unknown are the intervals in
+	// which the logs do not show whether it served, for example because they do not identify its
+	// leader.
 	Outages []Interval `json:"outages"`
 	Unknown []Interval `json:"unknown,omitempty"`
 }
@@ -37,7 +38,8 @@ func (p Partition) Union(others ...*Partition) *Partition {
 	return &p
 }
 
-// A wait is what a partition waits for in an outage that no failure of its leader explains.
+// A wait identifies what a partition was waiting for, in an outage that is not due to a failure of
+// its leader.
 type wait uint8
 
 const (
@@ -45,7 +47,7 @@ const (
 	waitForRetry          // its leader runs, but its log has no write quorum
 	waitForSegment        // its log is being reconfigured
 	waitForCampaign       // a node campaigns for its leadership
-	waitForMigration      // the winner migrates it to Restate 1.8; the explanation names that node
+	waitForMigration      // the new leader is migrating it to Restate 1.8
 )
 
 var waitExplanations = map[wait]string{
@@ -54,7 +56,8 @@ var waitExplanations = map[wait]string{
 	waitForCampaign: "the change of leader was slow",
 }
 
-// outage returns the interval in which a partition waited for w.
+// outage returns an outage with the given bounds, whose explanation is that the partition was
+// waiting for w.
 func (w wait) outage(from, to Time) Interval {
 	return Interval{From: from, To: to, Explanation: waitExplanations[w], wait: w}
 }
@@ -71,7 +74,7 @@ const (
 	slowReconfiguration = 500 * millisecond
 )
 
-// A partitionAnalyzer is the state of analyzePartitions.
+// A partitionAnalyzer holds the inputs of analyzePartitions, and collects the migrations.
 type partitionAnalyzer struct {
 	*clusterView
 	stoppages    []stoppage
@@ -80,10 +83,12 @@ type partitionAnalyzer struct {
 	migrations   []unavailability // those that addElection has found so far
 }
 
-// analyzePartitions returns the partitions with their outages, sorted by id, and those outages that
-// are migrations. An outage follows from one of stoppages, or from the failure or the slow election
-// of a leader. During quorumDoubts, the state of a partition is unknown until its messages, or one
-// of the captures with the times served, show that it serves.
+// analyzePartitions returns the partitions that the logs mention, sorted by id, with their outages.
+// An outage follows from one of the stoppages, or from the failure or the slow election of a
+// leader. migrations are the outages that were due to the migration to Restate 1.8.
+//
+// During quorumDoubts, the state of a partition is unknown until its messages or a capture show
+// that it serves. served lists the times of the captures that observed a working cluster.
 func (cv *clusterView) analyzePartitions(
 	stoppages []stoppage, quorumDoubts []Interval, served []Window,
 ) (partitions []Partition, migrations []unavailability) {
@@ -172,7 +177,8 @@ func (pa *partitionAnalyzer) markLowerBounds(partition *Partition, leaderships [
 	}
 }
 
-// addOutage records span as an outage, and the time by which it may have been longer as unknown.
+// addOutage records span as an outage. If the outage may have lasted much longer, it also records
+// that further time as unknown.
 func (p *Partition) addOutage(span Interval) {
 	p.Outages = append(p.Outages, span)
 	if span.hasOpenEnd() {
@@ -248,7 +254,8 @@ func (pa *partitionAnalyzer) addLogOutages(
 		isReconfiguration := entry.Kind == serverlog.LogReconfigured || entry.Kind == serverlog.ReconfigurationFailed
 		switch {
 		case leader.ID == 0, leader.ID != entry.Process.Node.ID:
-		case leader.isOutOfService(entry.Time) && !leader.keepsBackingOff(entry): // the downtime is the outage
+		// Skip the message, because the leader's downtime already counts as the outage.
+		case leader.isOutOfService(entry.Time) && !leader.keepsBackingOff(entry):
 		case entry.Kind == serverlog.AppendWaveFailed:
 			span := pa.appendBackoffInterval(entry, all)
 			isCovered := span.To != 0 || span.From >= pa.allLogsSince
@@ -270,9 +277,12 @@ func (pa *partitionAnalyzer) addLogOutages(
 	}
 }
 
-// keepsBackingOff reports whether wave, which the leader logged during a downtime, is a failed
-// append whose back-off outlasts that downtime, with no other leader by then. Measured with Restate
-// 1.8.1: two partitions stayed unavailable for 20 s after a network partition had healed.
+// keepsBackingOff reports whether the partition stays unavailable after the leader's downtime,
+// because the leader is still waiting to retry an append. wave is a message that the leader logged
+// during that downtime. The result is false if another node has become leader by then.
+//
+// Measured with Restate 1.8.1: two partitions stayed unavailable for 20 s after a network partition
+// had healed.
 func (l leadership) keepsBackingOff(wave message) bool {
 	downtime := l.lastDowntime(wave.Time)
 	return wave.Kind == serverlog.AppendWaveFailed && downtime.Cause.ProcessSurvives() &&
@@ -493,8 +503,9 @@ func (pa *partitionAnalyzer) rejectedWriteInterval(m message, messages []message
 	return span
 }
 
-// mayHideLeader reports whether another node could have led the partition during span without a
-// trace, because a log has a gap there or the log of a possible worker ends earlier.
+// mayHideLeader reports whether a node other than leader could have led the partition during span
+// without the input showing it. That is so if some log has a gap in that time, or if the log of a
+// node that may be a worker ends earlier.
 func (pa *partitionAnalyzer) mayHideLeader(span Interval, leader *nodeHistory) bool {
 	// for an ongoing outage, it suffices that the logs cover its start
 	span.To = cmp.Or(span.To, span.From+2*timeTolerance)

@@ -17,19 +17,20 @@ import (
 // But unrelated clusters can share a name too, above all the default "localcluster". This file
 // decides which clusters of the input have replaced each other.
 
-// A succession is how one cluster relates to the other clusters of the input.
+// A succession describes whether one cluster replaced other clusters of the input, or was replaced
+// by them.
 type succession struct {
 	// replacements are the times at which the cluster replaced another or was replaced, in order.
 	replacements []*discontinuity
 	// hasNamesake is true if another cluster has the same name, and the input does not show whether
 	// one of the two replaced the other.
 	hasNamesake bool
-	// succeededAt is the latest time at which a cluster of the same name was first seen, or 0. It is
-	// endOfTime if the cluster was certainly replaced, because the clocks of the nodes may differ.
+	// succeededAt is the time at which the newest cluster of the same name was first seen. It is 0 if
+	// this cluster is the newest.
 	succeededAt Time
 }
 
-// A presence is when and on which nodes the input shows a cluster.
+// A presence records at which times, and on which servers, the input shows one cluster.
 type presence struct {
 	*clusterInputs
 	// stays has one element for all dated captures together, and one for each server log.
@@ -189,10 +190,10 @@ func (p *presence) hasServers(keys []string) bool {
 	return lists.All(keys, func(key string) bool { return p.servers[key] })
 }
 
-// hasServersOf reports whether p has all the last nodes of earlier, with the same names and addresses.
-// Some of them are not enough: if one node of three starts on an empty volume and creates a cluster of
-// its own, the other two go on serving the old one. If the logs of some nodes are missing, p must at
-// least have as many nodes.
+// hasServersOf reports whether p contains all nodes that the cluster earlier had at its end, with
+// the same names and addresses. Some of them are not enough for a replacement: if one node of three
+// starts on an empty volume and creates a cluster of its own, the other two keep serving the old
+// one.
 func (p *presence) hasServersOf(earlier *presence) bool {
 	return len(earlier.lastServers) > 0 && p.hasServers(earlier.lastServers) &&
 		len(p.servers)+p.unnamed >= len(earlier.lastServers)+earlier.unnamed
@@ -237,9 +238,9 @@ const (
 	maxComparedStays = 1 << 12
 )
 
-// relateClusters sets the succession of each cluster. One cluster has replaced another if it
-// continues a series of captures with dated names. It also has if the two have the same name and
-// the same nodes, and never ran at the same time.
+// relateClusters sets the succession of each cluster. A cluster has replaced another if its
+// captures continue the other's series of dated names. It has also replaced another if the two have
+// the same name and the same nodes, and never ran at the same time.
 func relateClusters(clusters clusterList) {
 	if len(clusters) < 2 {
 		return

@@ -17,9 +17,10 @@ const (
 	maxKeyEvents = 20
 	// maxLeadTime is how long before an incident an event may be its cause.
 	maxLeadTime = 5 * second
-	// maxPreferredEvents limits the events of one kind that take precedence over those of incidents.
+	// maxPreferredEvents limits how many removals of nodes, and how many gaps, are printed in
+	// preference to the events of incidents.
 	maxPreferredEvents = 3
-	// maxStallGap is the longest time between two stalls of a node that share a row.
+	// maxStallGap is the longest time between two stalls of a node that are still printed as one row.
 	maxStallGap = 5 * minute
 )
 
@@ -44,8 +45,9 @@ func (t *Timeline) ListedEvents() []Event {
 	return events
 }
 
-// withStallsFolded returns a copy of Events in which the longest of the repeated stalls of a node
-// stands for all of them. The others are details.
+// withStallsFolded returns a copy of t.Events in which repeated stalls of a node are summarized.
+// The longest stall gets a description that counts all of them, and the others are marked as
+// details.
 func (t *Timeline) withStallsFolded() []Event {
 	events := slices.Clone(t.Events)
 	var stalls []*Event
@@ -68,7 +70,8 @@ func (t *Timeline) withStallsFolded() []Event {
 	return events
 }
 
-// mergeSimultaneous returns one event with the nodes and the effects of several identical ones.
+// mergeSimultaneous merges events that happened to several nodes at the same time into one event,
+// which lists all these nodes and all effects. same must not be empty.
 func (t *Timeline) mergeSimultaneous(same []Event) Event {
 	event := same[0]
 	for _, other := range same[1:] {
@@ -91,9 +94,12 @@ func (t *Timeline) mergeSimultaneous(same []Event) Event {
 	return event
 }
 
-// markKeyEvents sets IsKey in all events but details, if they are few. Otherwise it takes the
-// newest removals of nodes and gaps, and then the events of the worst incidents, or the newest that
-// are not routine if there is no incident beyond failovers.
+// markKeyEvents sets IsKey in the events that a report prints by default. If at most maxKeyEvents
+// events are not details, it marks all of these.
+//
+// Otherwise it marks events up to that limit, in this order: the newest removals of nodes, the
+// newest gaps, the events of the worst incidents, and the newest alarming events. If there is no
+// incident beyond brief outages, it continues with the newest events that are not routine.
 func (t *Timeline) markKeyEvents(events []Event) {
 	room := maxKeyEvents
 	mark := func(order iter.Seq2[int, Event], matches func(*Event) bool) {
@@ -146,7 +152,8 @@ func (i *Incident) includes(e *Event) bool {
 	isOwnNode := intersects(e.nodes, i.Nodes)
 	isStopOrStart := e.Kind == string(Stopped) || e.Kind == kindStarted
 	switch {
-	// Captures already showed such a change while nothing was wrong.
+	// Exclude an event outside the incident, and a change that the captures already showed before the
+	// incident can have begun.
 	case !period.overlaps(e.When().interval()), e.Time == 0 && e.Window.interval().end() <= i.Began.Earliest:
 		return false
 	case i.logged != nil && e.Effect != "", isOwnNode && isStopOrStart:
@@ -164,8 +171,9 @@ func (e *Event) isRoutine() bool {
 	return isUsual && !e.CausedOutage
 }
 
-// isAlarming reports whether the event may be the only sign of an incident, for lack of a capture or
-// of the leaders' logs.
+// isAlarming reports whether the event is serious enough to print although it belongs to no
+// incident. It may be the only sign of an incident if the input lacks captures or the logs of the
+// leaders.
 func (e *Event) isAlarming() bool {
 	kinds := []string{kindLogTrimmed, kindDiskLost, kindWritesRejected, kindStartFailed, kindRemoved}
 	return e.hasLostQuorum || slices.Contains(kinds, e.Kind)
@@ -173,8 +181,9 @@ func (e *Event) isAlarming() bool {
 
 func (e *Event) isTurningPoint() bool { return e.IsHarmful() || e.Error != "" || e.Effect != "" }
 
-// repeatsTable reports whether the event adds nothing to the row of its incident. How the
-// incident's own error ended is news, unless the change that resolved it is an event too.
+// repeatsTable reports whether the event only repeats the row of its incident in the table of
+// incidents. The event that ends the incident's own error does add information, unless the error
+// was simply Resolved, by a change that is an event too.
 func (e *Event) repeatsTable() bool {
 	if e.Kind == kindErrorEnded {
 		return !e.period.standsAlone || e.period.Ending == Resolved
@@ -217,8 +226,9 @@ func (t *Timeline) annotateEffects() {
 	}
 }
 
-// outagesByEvent groups the intervals that began together. A group without an event of its own
-// joins the one before it if that has just begun and still lasts, as when a leader is slow to shut
+// outagesByEvent groups the unavailability intervals that began together, so that each group can be
+// reported as the effect of one event. A group without an event near its start joins the previous
+// group, if that began just before and still lasts. That happens when a leader is slow to shut
 // down.
 func (t *Timeline) outagesByEvent() (groups []outage) {
 	for _, next := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {

@@ -11,7 +11,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// summarizeLogs returns the summary of server logs that show no incident.
+// summarizeLogs returns the summary of the server logs for the case that they show no incident:
+// either that all partitions were available, or why that is unknown. caveats is the result of
+// findCaveats.
 func (t *Timeline) summarizeLogs(caveats []string) (s Summary) {
 	isFailedServerStart := func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 }
 	failedStart := slices.IndexFunc(t.Events, isFailedServerStart)
@@ -44,8 +46,9 @@ func (t *Timeline) summarizeLogs(caveats []string) (s Summary) {
 
 const unknownAvailability = "Unknown: these logs do not show whether all partitions were available."
 
-// describeCalmLogs returns the headline for complete logs without an outage. If they begin with a
-// restart, they show a partition as available only from its first leader on.
+// describeCalmLogs returns the headline for complete logs without an outage. If the logs begin with
+// a restart, the headline calls the partitions available only from the time at which each had a
+// leader.
 func (t *Timeline) describeCalmLogs() string {
 	ledSince := slices.Max(lists.Map(t.Partitions, func(p Partition) Time { return cmp.Or(p.Since, endOfTime) }))
 	switch {
@@ -57,14 +60,15 @@ func (t *Timeline) describeCalmLogs() string {
 	return unknownAvailability
 }
 
-// describeLimitOfLogs returns the end of a sentence that calls partitions available.
+// describeLimitOfLogs returns the text that follows "available" in a headline: " as far as the logs
+// show", and when the logs end.
 func (t *Timeline) describeLimitOfLogs() string {
 	return " as far as the logs show" + wording.If(t.isTimeSelected, ", within the selected time") +
 		". The logs end at " + t.FormatTime(t.logged.span.To) + "."
 }
 
-// describeUnloggedRestart returns a sentence if the selected time has a restart whose downtime the
-// logs lack, or else "".
+// describeUnloggedRestart returns the advice to add earlier logs, if the logs begin with a restart
+// that affects the selected time, and do not show the downtime before it. Otherwise it returns "".
 func (t *Timeline) describeUnloggedRestart() string {
 	at := t.logged.unloggedRestart
 	return wording.If(at != 0 && at <= t.To && t.From <= min(t.To, at+maxRecoveryTime),
@@ -79,8 +83,8 @@ func (t *Timeline) MarkClusterFaulty() {
 	t.setSummary(t.summarize(t.Caveats))
 }
 
-// quorumSentence returns why the nodes that started again have no metadata quorum, or "" if
-// no node waits for one.
+// quorumSentence returns a sentence that explains why the restarted nodes have no metadata quorum
+// at the end of the logs. It returns "" if no node is waiting for a quorum.
 func (t *Timeline) quorumSentence() string {
 	var waiting, absent, moved []string
 	for _, member := range t.logged.membersWithoutQuorum {
@@ -109,8 +113,9 @@ func (t *Timeline) quorumSentence() string {
 	return started + "each other, at the addresses that they had before."
 }
 
-// withServiceOutage puts the longest outage of a user service, if any, before the summary s.
-// When all partitions were available, that outage is what clients noticed.
+// withServiceOutage returns s with a new headline if a user's service was unreachable in the
+// selected time. The headline describes the longest such outage, and the old statement moves to the
+// remarks. If all partitions were available, that outage is what clients noticed.
 func (t *Timeline) withServiceOutage(s Summary) Summary {
 	down := lists.Filter(startingBetween(t.Events, 0, t.To+1), func(e Event) bool {
 		return e.Kind == kindServiceDown && e.LastTime >= t.From
@@ -161,8 +166,9 @@ func (t *Timeline) describeAvailableSince(since Time) string {
 		t.describeLimitOfLogs()
 }
 
-// summarizeLoggedOutage states which partitions were unavailable, from when and for how long. Of
-// several intervals of one partition, it takes the longest. The server logs must date i.
+// summarizeLoggedOutage returns the headline for the outage i, for which isDatedByLogs must be
+// true. It states which partitions were unavailable, from when and for how long. If a partition has
+// several intervals, it uses the longest.
 func (t *Timeline) summarizeLoggedOutage(i *Incident) Summary {
 	all := i.logged.parts
 	worst := outage(lists.Map(lists.GroupBy(all, unavailability.partition), func(same []unavailability) unavailability {
@@ -170,7 +176,8 @@ func (t *Timeline) summarizeLoggedOutage(i *Incident) Summary {
 	}))
 	lasting := lists.Filter(worst, func(u unavailability) bool { return u.To == 0 })
 	start := i.logged.From
-	if len(lasting) > 0 { // a failover does not belong in the sentence about what lasts
+	// If some partitions stay unavailable, leave out those that only had a brief failover.
+	if len(lasting) > 0 {
 		worst = slices.DeleteFunc(worst, func(u unavailability) bool { return u.length() < minNotableOutage })
 		start = slices.MinFunc(worst, compareStartTimes).From
 	}
@@ -190,8 +197,9 @@ func (t *Timeline) summarizeLoggedOutage(i *Incident) Summary {
 	return s
 }
 
-// describeLength returns a phrase to follow "unavailable", with the longest duration in an outage
-// that has ended. hasOthers is true if further partitions were unavailable for an unknown time.
+// describeLength returns the phrase that follows "unavailable" for an outage that has ended, such
+// as " for up to 12 s". hasOthers is true if further partitions were unavailable for an unknown
+// time.
 func (o outage) describeLength(hasOthers bool) string {
 	shortest, longest := o.durationRange(0)
 	areSimilar := longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)
@@ -209,8 +217,8 @@ func (o outage) describeLength(hasOthers bool) string {
 	return " for up to " + wording.Duration(longest)
 }
 
-// describeSubject names the partitions ids of the outage i, to begin a sentence. count selects the
-// form of the verb.
+// describeSubject returns the subject of a sentence about the given partitions of the outage i,
+// such as "All partitions" or "At least partitions 1-3". count is 1 if the verb must be singular.
 func (t *Timeline) describeSubject(ids []cluster.PartitionID, i *Incident) (subject string, count int) {
 	const several = 2
 	total := t.partitionCount(i.seen.Earliest)
@@ -235,8 +243,9 @@ func (t *Timeline) partitionCount(at Time) int {
 	return 0
 }
 
-// wouldShowOutagesSince reports whether the server logs have the leaders of all partitions, and
-// neither a defect nor an unknown state from the given time until To.
+// wouldShowOutagesSince reports whether the server logs would reveal any outage between the given
+// time and t.To. They must show the leaders of all partitions, and contain neither a defect nor an
+// unknown state in that time.
 func (t *Timeline) wouldShowOutagesSince(since Time) bool {
 	span := Interval{From: since, To: max(since, t.To)}
 	applies := func(d defect) bool {
@@ -246,12 +255,13 @@ func (t *Timeline) wouldShowOutagesSince(since Time) bool {
 		lists.All(t.Partitions, func(p Partition) bool { return firstOverlap(p.Unknown, span) == nil })
 }
 
-// maxStagesPerKind limits the later risks, and the outages, that the head of a report lists. The
-// table of incidents has the others.
+// maxStagesPerKind limits how many further risks, and how many outages, the summary of a risk lists
+// as stages. The others appear in the table of incidents.
 const maxStagesPerKind = 2
 
-// summarizeRisk is summarizeWorst for a risk to data. The data was not safe until the last of the
-// connected risks had ended, so the period includes them. A loss keeps its own period.
+// summarizeRisk returns the summary for the case that the worst incident is a risk to data. The
+// data was not safe until the last of the connected risks had ended (see risksConnectedTo), so the
+// reported period includes them. A loss of records is reported with its own period only.
 func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 	risks := t.risksConnectedTo(worst)
 	period, first, last := joinRisks(risks), risks[0], lastToEnd(risks)
@@ -289,8 +299,8 @@ func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 	return s
 }
 
-// withWorst returns the first maxStagesPerKind of risks. If that omits worst, worst replaces the
-// last of them.
+// withWorst returns a copy of the first maxStagesPerKind risks. If worst comes later in risks, it
+// replaces the last element of the copy.
 func withWorst(risks []*Incident, worst *Incident) []*Incident {
 	shown := slices.Clone(risks[:min(len(risks), maxStagesPerKind)])
 	if slices.Index(risks, worst) >= len(shown) {
@@ -299,8 +309,9 @@ func withWorst(risks []*Incident, worst *Incident) []*Incident {
 	return shown
 }
 
-// risksConnectedTo returns worst with the risks that overlap or follow it or each other, and those
-// that it follows, in the order of their start.
+// risksConnectedTo returns the unbroken chain of risks to data that contains worst, sorted by their
+// start. Each risk in the chain overlaps or directly follows an earlier one (see continuesRisk).
+// Losses of records are not part of any chain.
 func (t *Timeline) risksConnectedTo(worst *Incident) []*Incident {
 	risks := lists.Filter(t.Incidents, func(i *Incident) bool {
 		return i.Impact == ImpactData && !i.isLoss && !i.RecordsLost && i.Suppressed == worst.Suppressed
@@ -322,9 +333,10 @@ func (t *Timeline) risksConnectedTo(worst *Incident) []*Incident {
 	return connected
 }
 
-// continuesRisk reports whether the risk i, which began no sooner than earlier, overlaps it or
-// follows without a break in the input: i had begun by the capture that shows the end of earlier.
-// If that capture could not have shown i, as an export may not, a capture soon after it counts too.
+// continuesRisk reports whether the input shows no break between the risk earlier and the risk i,
+// which must not begin before earlier. That is so if i had begun by the time of the capture that
+// shows the end of earlier. If that capture could not have shown i, for example because it is an
+// export, a capture within maxBridgedGap after it counts too.
 func (i *Incident) continuesRisk(earlier *Incident) bool {
 	begunBy := i.Certain().Earliest
 	if begunBy <= max(earlier.Certain().Latest, earlier.Ended.Latest) {
@@ -334,8 +346,8 @@ func (i *Incident) continuesRisk(earlier *Incident) bool {
 	return mayHaveOverlapped && begunBy <= earlier.Ended.Latest+maxBridgedGap
 }
 
-// joinRisks returns the period from the first of risks, whose title it has, to the end of the last.
-// risks must be in the order of their start.
+// joinRisks returns one period from the beginning of the first of the given risks to the end of the
+// last. It has the title of the first. risks must be sorted by their start.
 func joinRisks(risks []*Incident) Period {
 	period, last := risks[0].Period, lastToEnd(risks)
 	period.Ending, period.LastSeen, period.seen.Latest = last.Ending, last.LastSeen, last.seen.Latest
@@ -365,7 +377,8 @@ func certainTimes(risks []*Incident) []Interval {
 	}))
 }
 
-// lastToEnd returns the one of risks that is ongoing, or else has no known end, or else ended last.
+// lastToEnd returns the risk that ends last: one that is ongoing, or else one with an unknown end,
+// or else the one that ended last.
 func lastToEnd(risks []*Incident) *Incident {
 	return slices.MinFunc(risks, func(a, b *Incident) int {
 		return cmp.Or(
@@ -389,8 +402,10 @@ func (t *Timeline) incidentsDuring(period *Period, impact Impact) []*Incident {
 	})
 }
 
-// describeOtherOutages returns the sentence that adds the outages to the headline of another kind of
-// incident. The headline is also the closing line of a long report, whose table has scrolled away.
+// describeOtherOutages returns a sentence such as "The cluster also had 2 outages.", for the
+// headline of an incident that is not an outage. The headline needs it because it is repeated at
+// the end of a long report, when the table of incidents has scrolled away.
+//
 // The result is "" if the worst incident is an outage, or if no outage was longer than a failover.
 func (t *Timeline) describeOtherOutages() string {
 	outages := lists.Filter(t.Incidents, func(i *Incident) bool {
@@ -411,11 +426,12 @@ func (t *Timeline) describeOtherOutages() string {
 	return "The cluster also had an outage" + wording.If(length != "", " of "+length) + "."
 }
 
-// describeRiskDuring returns the sentence that adds the worst simultaneous risk to the headline of
-// an outage, or "" if there is none.
+// describeRiskDuring returns a sentence for the headline of the given outage, which states the
+// worst risk to data that existed at the same time. It returns "" if there was none.
 func (t *Timeline) describeRiskDuring(outage *Incident) string {
 	risk := lists.FindFirst(t.incidentsDuring(&outage.Period, ImpactData), func(risk *Incident) bool {
-		// An end that is known only roughly may lie long before the outage.
+		// Use the certain end of the risk, because an end that is known only roughly may lie long before
+		// the outage.
 		return risk.Ending == Ongoing || risk.Certain().Latest >= outage.selectable().Earliest
 	})
 	if risk == nil {

@@ -13,26 +13,28 @@ import (
 
 // A Summary is the beginning of a report. Verdict, Statement, Why and Meanwhile form the headline.
 type Summary struct {
-	// Verdict is the first words of the headline if they name a harm, and otherwise empty.
-	// Statement is the rest of that sentence, with any space between the two.
+	// Verdict is the beginning of the headline if that states a harm, such as "DATA WAS AT RISK", and
+	// is otherwise empty. Statement is the rest of the sentence, including any space after Verdict.
 	Verdict, Statement string
-	// Lead is Statement without what Stages tell. It is empty if Stages do not repeat Statement.
+	// Lead is a shorter Statement, for a report that also prints Stages. It is empty if Stages do not
+	// repeat anything from Statement.
 	Lead string
-	// Why has sentences on the cause of an outage, or is empty.
+	// Why states the cause of an outage, in whole sentences. It may be empty.
 	Why string
-	// Meanwhile is a sentence on the risk during an outage, or on the outages besides any other
-	// incident. It may be empty.
+	// Meanwhile is a sentence about a second kind of harm: the risk to data if the worst incident is
+	// an outage, and otherwise the outages. It may be empty.
 	Meanwhile string
-	// Stages are the course of the worst incident, in order.
+	// Stages list what happened during the worst incident, in order.
 	Stages []Stage
 	// Remarks are sentences on what else the input shows.
 	Remarks string
 
-	// course has sentences with the parts of Stages that the headline omits.
+	// course states in sentences what Stages add to the headline, for output without Stages.
 	course string
 }
 
-// A Stage is a line such as "began" "at 03:12:40" "N4 was removed". What may be empty.
+// A Stage is one line in the summary of an incident, such as "began at 03:12:40: N4 was removed".
+// Verb, When and What are its three parts. What may be empty.
 type Stage struct {
 	Verb, When, What string
 
@@ -47,11 +49,12 @@ func (s *Summary) headline() string {
 	return wording.JoinNonEmpty(" ", s.Verdict+s.Statement, s.Why, s.Meanwhile)
 }
 
-// Details returns the sentences that follow the headline: what only Stages tell, and Remarks.
+// Details returns the text that follows the headline in output without Stages: the content of the
+// stages as sentences, followed by Remarks.
 func (s *Summary) Details() string { return wording.JoinNonEmpty(" ", s.course, s.Remarks) }
 
-// summarize returns the summary of t, which tells the worst incident. caveats is the result of
-// findCaveats.
+// summarize returns the summary of t. It describes the worst incident or, if there is none, what
+// the input does and does not prove. caveats is the result of findCaveats.
 func (t *Timeline) summarize(caveats []string) Summary {
 	s := t.summarizeLogs(caveats)
 	logs := wording.JoinNonEmpty(" ", s.Statement, s.Remarks)
@@ -59,7 +62,7 @@ func (t *Timeline) summarize(caveats []string) Summary {
 	isOutsideInput := t.To < t.From && t.Captures.Count == 0
 	areLogsCalm := !hasFault && t.To != 0
 	switch allClear, limits := t.describeAbsenceOfErrors(); {
-	case isOutsideInput, !hasFault && t.Captures.Count == 0: // the summary of the logs stands
+	case isOutsideInput, !hasFault && t.Captures.Count == 0: // keep the result of summarizeLogs
 	case areLogsCalm:
 		s.addRemarks(t.describeLogCoverage(), allClear, limits)
 	case len(t.Incidents) == 0:
@@ -87,7 +90,7 @@ func (t *Timeline) setSummary(s Summary) {
 	t.Summary, t.Headline, t.Cause = s, s.headline(), wording.JoinNonEmpty(" ", s.Why, s.Details())
 }
 
-// summarizeWorst returns the summary of an incident.
+// summarizeWorst returns the summary for a report whose worst incident is the given one.
 func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 	switch {
 	case worst.isDatedByLogs():
@@ -122,14 +125,16 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 	return s
 }
 
-// mayEndLater reports whether partitions with an unknown leader may have recovered after the end of
-// o. A slow campaign is logged only when it ends, which may be after the end of the logs.
+// mayEndLater reports whether the outage o may have lasted longer than the logs show, because
+// partitions with an unknown leader may have recovered later. A slow campaign is logged only when
+// it ends, which may be after the end of the logs.
 func (t *Timeline) mayEndLater(o *loggedOutage) bool {
 	return o.followsUnknown && (!t.showsRecoveryOfAll(o) || o.To+briefDowntime > t.logged.span.To)
 }
 
-// describeLastingOutage returns a sentence if the server logs end in an outage that is longer than
-// a failover while the headline tells another incident, or else "".
+// describeLastingOutage returns a remark if the server logs end during an outage that is not the
+// worst incident, and so is missing from the headline. It ignores outages that are no longer than a
+// failover, and returns "" if there is no other.
 func (t *Timeline) describeLastingOutage() string {
 	for _, i := range t.Incidents[1:] {
 		if i.Ending != Ongoing || i.logged == nil || i.Suppressed || i.Certain().length() < minNotableOutage {
@@ -143,15 +148,19 @@ func (t *Timeline) describeLastingOutage() string {
 	return ""
 }
 
-// newStage returns the stage in which the incident i began.
+// newStage returns a stage with the given verb that states when the incident i began, and its
+// title.
 func (t *Timeline) newStage(verb string, i *Incident) Stage {
 	return Stage{Verb: verb, When: t.describeWindow(i.Began), What: i.Title, at: i.Certain().Earliest}
 }
 
-// tellInOrder moves the start and the cause of p from the first line of s, the result of
-// summarizePeriod, to its first stage. first is the incident with which p began. It adds the change
-// of that incident, the stages between, and resolution as the clause on the end of p, if p has
-// ended.
+// tellInOrder rewrites s, the result of summarizePeriod for p, as a list of stages. The start and
+// the cause move from the first line to the stage "began". first is the incident with which p
+// began.
+//
+// Then follow, sorted by time, the given stages between and any change of the error of first. The
+// last stage states when p was last seen, or when it ended. resolution is the clause that describes
+// how it ended.
 func (t *Timeline) tellInOrder(s *Summary, p *Period, first *Incident, between []Stage, resolution string) {
 	cause := first.Title
 	if first.laterTitle != "" {
@@ -177,8 +186,9 @@ func (t *Timeline) tellInOrder(s *Summary, p *Period, first *Incident, between [
 	}
 }
 
-// describeAvailability returns what the input shows about availability besides the incidents, or
-// "". logs is the summary of server logs without an incident.
+// describeAvailability returns a remark on how well the input shows the availability of the
+// cluster, for a report with incidents, or "". logs is the text of summarizeLogs, which is the
+// remark if the server logs show no incident.
 func (t *Timeline) describeAvailability(logs string) string {
 	isLogged := func(i *Incident) bool { return i.logged != nil }
 	isOutage := func(i *Incident) bool { return i.Impact == ImpactOutage }
@@ -199,8 +209,8 @@ func (t *Timeline) describeLogCoverage() string {
 		"The server logs cover only "+t.FormatWindow(logs)+".")
 }
 
-// describeAbsenceOfErrors returns a sentence on captures that show no incident, or only suppressed
-// ones, and its limits.
+// describeAbsenceOfErrors returns the headline for captures that show no incident, or only
+// suppressed ones. limits is a sentence on what the captures cannot rule out, or "".
 func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
 	switch {
 	case len(t.Incidents) > 0:
@@ -221,8 +231,8 @@ func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
 		wording.If(t.Captures.Count > 1, "An error that began and ended between two of them would not show.")
 }
 
-// isShownInSelection reports whether a capture had shown p by the end of the selected time, or no
-// later incident accounts for it.
+// isShownInSelection reports whether the error p counts as visible in the selected time. It does
+// not if it was first seen after that time, and belongs to one of the incidents in t.seenLater.
 func (t *Timeline) isShownInSelection(p *ErrorPeriod) bool {
 	hasError := func(i *Incident) bool { return slices.Contains(i.errors, p) }
 	return p.seen.Earliest <= t.historySpan.Latest || !slices.ContainsFunc(t.seenLater, hasError)
@@ -239,8 +249,9 @@ func (t *Timeline) Describe(period *Period) string {
 	return wording.JoinNonEmpty(" ", s.headline(), s.Details())
 }
 
-// summarizePeriod returns a headline with the impact, the length and the title of a period, and
-// with its start if that is known to a minute. Uncertain times are in the stages.
+// summarizePeriod returns a summary whose headline states the impact, the length and the title of
+// p. The headline also states the start if that is known to within a minute. Times that are not
+// exact are listed in the stages.
 func (t *Timeline) summarizePeriod(p *Period) Summary {
 	s := Summary{Verdict: strings.ToUpper(impacts[p.Impact].label)}
 	if p.Impact == ImpactData && p.HasEnded() {
@@ -288,7 +299,8 @@ func (t *Timeline) summarizePeriod(p *Period) Summary {
 	}
 	clauses := lists.Map(s.Stages, func(stage Stage) string { return stage.Verb + " " + stage.When })
 	s.course = "It " + strings.Join(clauses, ", and ") + "."
-	if p.Began.isOneSecond() { // the stages never begin with the end
+	// There are stages for the end only, so add the beginning before them.
+	if p.Began.isOneSecond() {
 		s.Stages = slices.Insert(s.Stages, 0, Stage{Verb: "began", When: t.describeWindow(p.Began)})
 	}
 	return s
@@ -340,7 +352,8 @@ func (p *Period) describeLength() string {
 	return "at most " + wording.UpperBound(longest)
 }
 
-// describeNewest returns a sentence on the state at the end of the series, or "".
+// describeNewest returns a remark on whether the newest capture still shows errors, or could not be
+// checked. It returns "" if there is nothing to say, or if a time is selected.
 func (t *Timeline) describeNewest() string {
 	switch {
 	case t.isTimeSelected || t.Captures.Count == 0:
@@ -349,7 +362,7 @@ func (t *Timeline) describeNewest() string {
 		return "The newest capture could not be checked."
 	case t.captured.lastChecked.hasErrors:
 		return "Run restate-lint check on the newest capture, " + t.Captures.Newest + "."
-	case !lists.All(t.Incidents, (*Incident).HasEnded): // that capture cannot tell
+	case !lists.All(t.Incidents, (*Incident).HasEnded): // the capture cannot show whether they ended
 		return ""
 	case t.captured.lastChecked.reportsErrors:
 		return "The newest capture has only errors whose end a fuller capture has shown."
@@ -359,7 +372,8 @@ func (t *Timeline) describeNewest() string {
 	return "The newest capture has no error."
 }
 
-// describeRewind returns what the summary says about a proven restore beyond its headline, or "".
+// describeRewind returns the remark on a restore that the input proves, or "" if there is none. It
+// warns of the consequences, and also states the restore if that is not the worst incident.
 func (t *Timeline) describeRewind() string {
 	i := slices.IndexFunc(t.Incidents, func(i *Incident) bool { return i.isRewind })
 	if i < 0 {
@@ -370,8 +384,10 @@ func (t *Timeline) describeRewind() string {
 		wording.If(!isCaveatTold, statediff.RewindCaveat))
 }
 
-// findCaveats returns a sentence for each defect of the server logs that concerns selection, and
-// one on the times of unknown state that none of incidents accounts for.
+// findCaveats returns the sentences for t.Caveats. There is one for each defect of the server logs
+// within selection, and one for the times in which the state of partitions is unknown and none of
+// the given incidents explains that. A last sentence says so if the selected time begins before the
+// logs.
 func (t *Timeline) findCaveats(incidents []*Incident, selection Selection) []string {
 	caveats := []string{}
 	for _, d := range t.logged.defects {

@@ -23,7 +23,7 @@ func (s Selection) includesPartition(id cluster.PartitionID) bool {
 	return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id)
 }
 
-// excludesAll reports whether there are partitions, and none of them is selected.
+// excludesAll reports whether the given list is not empty, and s selects none of its partitions.
 func (s Selection) excludesAll(partitions []cluster.PartitionID) bool {
 	return len(partitions) > 0 && !slices.ContainsFunc(partitions, s.includesPartition)
 }
@@ -35,7 +35,9 @@ func (t *Timeline) Select(selection Selection) {
 	isOutside := func(i Interval) bool { return !i.overlaps(window) }
 	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !selection.includesPartition(p.ID) })
 	incidents := t.Incidents
-	if len(selection.Partitions) > 0 { // their outages may be shorter than those of the cluster
+	// List the incidents again, because the outages of the selected partitions may be shorter than
+	// those of the whole cluster.
+	if len(selection.Partitions) > 0 {
 		// The captured outages and the errors keep the times that the logs of all partitions gave.
 		incidents = t.narrowAndListIncidents(selection)
 		sortErrors(t.Errors, incidents)
@@ -63,9 +65,9 @@ func (t *Timeline) Select(selection Selection) {
 	})
 }
 
-// pruneIncidents deletes those of incidents that do not overlap span, and returns the rest, the
-// worst first, with precedesSelection set. seenLater are the deleted ones of unknown start that
-// were first seen after span.
+// pruneIncidents deletes the incidents that do not overlap span, and returns the rest, the worst
+// first, with precedesSelection set. seenLater are the deleted, unsuppressed incidents that were
+// first seen after span, but may have begun within it because their start is unknown.
 func pruneIncidents(incidents []*Incident, span Interval) (selected, seenLater []*Incident) {
 	isOutside := func(w Window) bool { return !w.interval().overlaps(span) }
 	seenLater = lists.Filter(incidents, func(i *Incident) bool {
