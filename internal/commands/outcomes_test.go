@@ -99,9 +99,9 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 
 // notCheckedPatterns holds, for each format, what it prints for an input that was not checked.
 var notCheckedPatterns = map[string]string{
-	"text":       `(?i)not\s+checked[:,]|CHECK INCOMPLETE:`,
-	"markdown":   `(?i)not (be )?checked|CHECK INCOMPLETE`,
-	"html":       `>NOT CHECKED<|<h1><span[^>]*>(Not checked|Check incomplete)| could not be checked:<|>not checked: `,
+	"text":       `(?i)not\s+checked[:,]|CHECK INCOMPLETE:|The\s+check\s+is\s+incomplete:`,
+	"markdown":   `(?i)not (be )?checked|CHECK INCOMPLETE|The check is incomplete:`,
+	"html":       `>NOT CHECKED<|<h1><span[^>]*>(Not checked|Check incomplete)| could not be checked:<|>not checked: |The check is incomplete:`,
 	"json":       `"outcome": \{\s+"state": "not-checked",\s+"cause": "[a-z-]+",\s+"reason": "[^"]`,
 	"ndjson":     `"outcome":"not-checked"`,
 	"line":       `: error: .*\[not-checked\]`,
