@@ -28,12 +28,13 @@ func (s Store) NewBatch() *Batch {
 	return &Batch{store: Store{Dir: s.Dir}.WithCachedBaselines(), files: make(map[string][]byte)}
 }
 
-// Rebase returns the difference that a capture would have if the files added so far were already in
-// the store. d is the capture's difference from the unmodified store, before any ApplyFilter.
+// Rebase returns the difference between a capture and its golden file, as it would be if the files
+// queued by Add were already written. d is the difference from the golden file on disk. It must not
+// have been filtered with ApplyFilter.
 //
-// If an earlier capture of the same dated series has added a file, Rebase compares the capture with
-// that file. Otherwise it returns d. An error means that the added file is malformed, or that the
-// source positions of the changes could not be read.
+// If Add has accepted a file for an earlier capture whose name differs only in its date, Rebase
+// compares the capture with that file. Otherwise it returns d. An error means that the added file
+// is malformed, or that the source positions of the changes could not be read.
 func (b *Batch) Rebase(d *Difference) (_ *Difference, err error) {
 	name := b.store.BaselineName(d.Current.Capture)
 	switch {

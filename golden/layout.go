@@ -16,26 +16,28 @@ import (
 // of every version decode to the same table, so a change of layout never counts as a difference.
 
 const (
-	// ownSettingsSuffix is appended to a node id to name the line "node N1 settings". Each node that
-	// reported its settings gets such a line, with its values for the settings that are not the same
-	// on all nodes.
+	// ownSettingsSuffix is the end of a key such as "node N1 settings" in a golden file. There is one
+	// such line for each node that reported its settings. It holds that node's values of the settings
+	// that differ between nodes.
 	ownSettingsSuffix = " settings"
-	// existsFact is a placeholder in the line of a log or partition that has no other fact.
+	// existsFact is the name of a dummy fact. A golden file stores it for a log or partition without
+	// other facts, to record that the log or partition exists.
 	existsFact = "exists"
 	// storedFingerprintFact is the name under which a file stores the cluster's fact "fingerprint".
 	// The longer name distinguishes it from the fingerprints of findings.
 	storedFingerprintFact = "cluster fingerprint"
 )
 
-// listedKinds are the kinds of entities, in sorted order, for which a golden file can record that
-// it lists every entity of the cluster. It does so under the key "lists_all".
+// listedKinds are the kinds of entities that may appear under the key "lists_all" of a golden file,
+// in sorted order. For example, "nodes" under that key means that the file lists every node of the
+// cluster.
 var listedKinds = []analyze.EntityKind{
 	analyze.LogEntity, analyze.NodeEntity, analyze.PartitionEntity, analyze.ServiceEntity,
 }
 
-// toFileLayout returns a copy of table in the layout of a golden file, with an entry for each of
-// the given logs. listsAll is the value of the key "lists_all": the kinds of entities, such as
-// "nodes", that the table lists completely.
+// toFileLayout returns a copy of table, rearranged as a golden file stores it, and with an added
+// entry for each of the given logs. The result listsAll names the kinds of entities, such as
+// "nodes", of which table lists every one. It is stored under the key "lists_all".
 func toFileLayout(table analyze.FactTable, logs []cluster.LogID) (stored analyze.FactTable, listsAll []string) {
 	stored = make(analyze.FactTable, len(table)+len(logs))
 	exists := analyze.Facts{existsFact: {Text: "yes"}}

@@ -17,10 +17,11 @@ type lineage struct {
 	last datedName
 }
 
-// Add compares the document versions of c's capture with those of the previous capture in its
-// series. If a version in the metadata store fell, Add updates c to report a difference, as if the
-// golden file recorded the higher version. It does not do so if a golden file has been accepted
-// since the previous capture.
+// Add checks the capture of c for a rollback. It compares the capture's document versions with
+// those of the previous capture whose name differs only in its date. If a version in Restate's
+// metadata store fell, Add updates c to report a difference, as if the golden file recorded the
+// higher version. The exception is a rollback that was already accepted: Add leaves c unchanged if
+// its golden file is newer than the previous capture.
 //
 // Call Add for each capture from the oldest to the newest, and before ApplyFilter. It ignores a
 // capture that has no date, or is older than the last one added to its series. An error means that
