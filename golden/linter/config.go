@@ -24,9 +24,10 @@ type Config struct {
 // LintCapture calls it too. Call it for all captures before the first LintCapture, so that a
 // mistake in a configuration file is found before there is any output.
 //
-// It returns an error if the configuration file is invalid, or if SelectRules fails. cfg.File is
-// set only in the second case. It also returns an error if an earlier capture at another path has
-// the same name, because suppressions and golden files are looked up by name.
+// It returns an error if the configuration file is invalid, or if l.SelectRules fails. The caller
+// can tell these apart, because cfg.File is nil if the file is invalid. It also returns an error if
+// an earlier capture at another path has the same name, because suppressions and golden files are
+// looked up by name.
 func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

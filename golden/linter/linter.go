@@ -81,8 +81,8 @@ func (l *Linter) CompareWithGolden(
 	})
 }
 
-// A ReadError reports that a capture contains nothing that could be checked. Content and Err are
-// the two values that load.Read, or Linter.Read, returned for the capture.
+// A ReadError reports that a capture contains nothing that could be checked. Its fields hold the
+// two results of the attempt to read the capture with load.Read or Linter.Read.
 type ReadError struct {
 	Content *evidence.Capture
 	Err     error
