@@ -44,8 +44,9 @@ func isCheckout(dir string) bool {
 	return err == nil
 }
 
-// hasFilesFor reports whether the default store in dir contains a golden file for a capture at or
-// below the given place. A file whose name differs from such a capture only in its date counts too.
+// hasFilesFor reports whether the directory golden.DefaultDir in dir contains a golden file for a
+// capture at or below the absolute path place. Dates in the names of files and captures need not
+// match.
 func hasFilesFor(dir, place string) bool {
 	store := golden.Store{Dir: path.Join(dir, golden.DefaultDir)}
 	if info, err := os.Stat(store.Dir); err != nil || !info.IsDir() { // opening a named pipe would block

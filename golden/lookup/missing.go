@@ -15,12 +15,12 @@ import (
 )
 
 // FailedCaptures finds the paths at which a capture is expected but none was found, as after a
-// failed export, and returns an unchecked comparison for each. A capture is expected at an existing
-// path in a searched directory if that path has a golden file, or is in the same series as a golden
-// file. A searched dated directory is also expected to contain a capture of each series that has
-// begun by its date.
+// failed export, and returns an unchecked comparison for each. It expects a capture at each
+// existing path in a searched directory whose name equals that of a golden file, or differs only in
+// its date. If a searched directory has a date in its name, it must also contain the captures that
+// have golden files for that date or an earlier one (see findAbsentFromDay).
 //
-// compared must include all captures and unusable inputs of the run.
+// The list compared must cover all captures of the run, and all inputs that yielded no capture.
 func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Comparison {
 	names := lists.Map(compared, func(c *golden.Comparison) string { return c.Capture })
 	slices.Sort(names)
@@ -36,10 +36,10 @@ func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Compari
 	})
 }
 
-// HasOnlyFailedCaptures reports whether the argument typed, which is the path of a load.PathError,
-// is a searched directory in which no capture was found, but below which FailedCaptures reports
-// some path. The caller then reports those paths instead of the directory. A golden file for the
-// directory itself does not count.
+// HasOnlyFailedCaptures reports whether a path is a searched directory that contains no capture,
+// although golden files expect captures at existing paths below it. FailedCaptures returns those
+// paths, and the caller reports them instead of the directory. A golden file for the directory
+// itself does not count. The argument is the path as the user typed it, from a load.PathError.
 func (s *Search) HasOnlyFailedCaptures(typed string) bool {
 	place, _ := load.SearchRoot(typed)
 	isEmpty := slices.ContainsFunc(splitErrors(s.Unusable), func(err error) bool { return emptyPlace(err) == place })
@@ -49,17 +49,22 @@ func (s *Search) HasOnlyFailedCaptures(typed string) bool {
 	})
 }
 
-// A datedFolder describes a dated prefix of a golden file's name, which may be the whole name. For
-// the name "2026-12-02/prod" and its prefix "2026-12-02", time is that date and rest is "prod".
+// A datedFolder describes a leading part of a golden file's name that contains a date. That part
+// may be the whole name. For example, for the part "2026-12-02" of the name "2026-12-02/prod", the
+// field time holds that date, and the field rest is "prod".
 type datedFolder struct {
 	time time.Time
 	rest string // the remainder of the golden file's name after the prefix, or "."
 }
 
-// findFailedInSeries returns the names of the failed exports in dated series. Such a path lies in a
-// searched directory and differs only in its date from a datedFolder, but contains none of the
-// given inputs. If a searched directory is itself dated, the result also includes the captures that
-// findAbsentFromDay reports as missing from it.
+// findFailedInSeries returns the names of the dated paths at which an export seems to have failed.
+// For example, if "2026-12-01/prod" has a golden file, and the folder "2026-12-02" exists but is
+// empty, it returns "2026-12-02".
+//
+// Such a path lies in a searched directory, and differs only in its date from the name of a golden
+// file, or from a leading part of that name. None of the given inputs lies at or below it. If a
+// searched directory is itself dated, the result also includes the captures that findAbsentFromDay
+// reports as missing from it.
 func (s *Search) findFailedInSeries(inputs []string) (failed []string) {
 	bySeries := make(map[string][]datedFolder)
 	for _, name := range s.stored {
@@ -88,10 +93,10 @@ func (s *Search) findFailedInSeries(inputs []string) (failed []string) {
 
 // findAbsentFromDay returns the names of the captures that are missing from the dated directory
 // dir. For example, if "2026-12-01/prod" has a golden file, the directory "2026-12-02" must contain
-// "prod" too. A series whose first golden file is later than dir is not expected.
+// "prod" too. A capture is not expected if all its golden files have later dates than dir.
 //
-// folders are the datedFolder values in the same series as dir, and inputs are the names of the
-// inputs that were found.
+// The list folders describes the golden files in directories whose names differ from dir at most in
+// the date. The list inputs holds the names of the inputs that the run has found.
 func findAbsentFromDay(dir string, folders []datedFolder, inputs []string) (absent []string) {
 	day, _ := dated.Parse(dir)
 	seen := lists.Map(lists.Filter(inputs, func(name string) bool { return contains(dir, name) }), seriesOf)
@@ -109,8 +114,9 @@ func seriesOf(name string) string {
 	return date.Series
 }
 
-// walk returns the names of the files and folders that a search of the directory dir visits, and
-// of those in testdata. It omits symbolic links, whose targets have names of their own.
+// walk returns the names of the files and folders that a search for captures visits in the
+// directory dir. Unlike that search, it also enters directories named testdata. It omits symbolic
+// links, whose targets have names of their own.
 func (s *Search) walk(dir string) (names []string) {
 	_ = fs.WalkDir(os.DirFS(path.Join(s.root, dir)), ".", func(rest string, entry fs.DirEntry, err error) error {
 		switch {

@@ -39,9 +39,10 @@ type Orphans struct {
 	store      golden.Store
 }
 
-// Orphans finds the unused golden files. It lists the store again, and so sees the files that this
-// run has written. compared must include the result of FailedCaptures. remedy is the result of
-// FindRemedy, and may be nil.
+// Orphans finds the golden files that no capture uses. It lists the store again, and so sees the
+// files that this run has written. The list compared holds the comparisons of the run, and must
+// include the result of FailedCaptures. The argument remedy is the result of FindRemedy, and may be
+// nil.
 func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans {
 	latest := make(map[string]time.Time)
 	for _, c := range compared {
@@ -106,10 +107,11 @@ func (s *Search) capturesOfSameCluster(
 	return lists.Map(same, func(c *golden.Comparison) string { return c.Capture }), nil
 }
 
-// adviseOnBaseline returns the message for the named orphan, which may be the baseline of one of
-// the given captures. The message includes a command that copies the orphan over that capture's
-// golden file. With several captures, the message only describes that copy and leaves the choice to
-// the user, because the copy overwrites a baseline.
+// adviseOnBaseline returns the advice for the named golden file, which is unused, but may have
+// belonged to one of the given captures before a rename. For a single capture, the advice includes
+// a command that copies the unused file over the capture's present golden file. For several
+// captures, it only describes that step and leaves the choice to the user, because the copy
+// overwrites a file.
 func (s *Search) adviseOnBaseline(name string, captures []string) string {
 	current := golden.Store{Dir: s.Store.Dir}.BaselineName(captures[0]) // uncached: the file may be new
 	advice := ".\nIf that capture was renamed, replace its golden file like this, and check again:\n  " +

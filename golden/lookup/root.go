@@ -12,8 +12,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An argument is a path that determines the root: either a searched directory, or a capture that
-// lies outside all searched directories.
+// An argument is a path from which chooseRoot derives the root, the directory that capture names
+// are relative to. The path is either a searched directory, or a capture outside all searched
+// directories.
 type argument struct {
 	place string
 	// impliedRoot is the root to use if the argument lies outside the usual roots. It is the searched
@@ -40,10 +41,13 @@ func listArguments(searched []string, found []load.CaptureRef) (arguments []argu
 	return arguments
 }
 
-// chooseRoot sets s.root and s.IsRootImplied. If s.Root is set, that is the root. Otherwise each
-// argument selects the store's directory or else its parent, if it lies there, and its own
-// impliedRoot if it does not. chooseRoot returns an error if an argument lies outside s.Root, or if
-// two arguments select different roots.
+// chooseRoot sets s.root, the directory that capture names are relative to, and s.IsRootImplied. If
+// the user has set s.Root, that is the root. Otherwise each of s.arguments selects a root: the
+// directory of the golden files if the argument lies in it, or else the parent of that directory if
+// the argument lies there, or else argument.impliedRoot.
+//
+// It returns an error if an argument lies outside s.Root, or if two arguments select different
+// roots.
 func (s *Search) chooseRoot() error {
 	store := placeOf(filepath.Clean(s.Store.Dir))
 	s.root = path.Dir(store)
@@ -92,8 +96,9 @@ func resolveLinks(place string) string {
 	return cmp.Or(filepath.ToSlash(resolved), place)
 }
 
-// relative returns the path from dir to target, which are both places or both names. It returns "."
-// if they are equal, and "" if target lies outside of dir.
+// relative returns the path from dir to target. Both must use forward slashes, and must either both
+// be absolute, or both be relative to the root. It returns "." if they are equal, and "" if target
+// lies outside of dir.
 func relative(dir, target string) string {
 	if target == dir {
 		return "."
