@@ -12,8 +12,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// reportPastedMembers returns the lint.Rule.RunPartial function of a nodeset rule. That function
-// checks a capture in which pasted restatectl output replaces the nodes configuration or the log
+// reportPastedMembers returns a function for lint.Rule.RunPartial. That function runs if the user
+// has supplied text that restatectl printed, in place of the nodes configuration or the log
 // metadata. It reports each nodeset member whose snapshots.Presence, such as Removed, is among the
 // given values.
 //
