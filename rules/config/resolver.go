@@ -40,16 +40,16 @@ type Resolution struct {
 }
 
 // AddCapture records the location of a capture on disk, so that the patterns in the configuration
-// file can match its path as well as its name, which depends on the command line. Call it before
-// checking the capture.
+// file can match the capture's path. Otherwise they could match only its name, which depends on the
+// command line. Call AddCapture before checking the capture.
 func (r Resolution) AddCapture(capture load.CaptureRef) { r.Suppressor.names.add(capture) }
 
-// IsRebuilt reports whether the named capture matches a pattern under the key rebuilt, which
-// declares that its cluster is created from scratch in each run.
+// IsRebuilt reports whether the configuration file declares that the named capture's cluster is
+// created from scratch in each run. The file does so with a pattern under the key "rebuilt".
 //
-// A pattern may omit the extension of an archive, and also matches a capture by its name alone. For
-// example, if two runs pass first/ci.tar and second/ci.tar, both captures are named ci.tar, and the
-// pattern "ci" matches both.
+// A pattern may match either the capture's path or just its name, and may omit the extension of an
+// archive. For example, if two runs pass first/ci.tar and second/ci.tar, both captures are named
+// ci.tar, and the pattern "ci" matches both.
 func (r Resolution) IsRebuilt(capture string) bool { return r.Suppressor.isRebuilt(capture) }
 
 func (s *Suppressor) isRebuilt(capture string) bool {
@@ -143,9 +143,9 @@ func (r *Resolver) BundledNotice(resolved Resolution, capture load.CaptureRef, r
 }
 
 // Remarks returns the notices about unused, expired and retired suppressions in all files that
-// Resolve has read, in sorted order. Unlike those of Suppressor.Remarks, each notice contains the
-// path of its file, and not only the base name. So they are meant for messages, and not for
-// reports.
+// Resolve has read, in sorted order. Each notice contains the path of its configuration file,
+// whereas Suppressor.Remarks gives only the base name. So use these notices in messages to the
+// user, and not in reports.
 func (r *Resolver) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, suppressor := range r.suppressors {
 		for _, remark := range suppressor.Remarks() {
