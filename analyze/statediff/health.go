@@ -21,7 +21,8 @@ const (
 	ToleranceFact         = "fault tolerance"
 )
 
-// A HealthValue is the value of a fact of Health, as golden files store it.
+// A HealthValue rates the cluster's availability, data safety or fault tolerance, in the words that
+// golden files store. It is the value of a fact of the entity Health.
 type HealthValue string
 
 // The values of each fact of Health, from the best to the worst.
@@ -38,8 +39,9 @@ const (
 	ToleratesNone    HealthValue = analyze.NoneText
 )
 
-// Unknown is the value of any fact of Health that the evidence does not decide. It is a conclusion
-// like the others, and does not mean that the capture lacks anything.
+// Unknown means that the evidence does not decide the cluster's availability, data safety or fault
+// tolerance. It is a regular result of the assessment, and does not imply that the capture is
+// incomplete.
 const Unknown HealthValue = "unknown"
 
 // DataUnverified is the value of DataFact if nothing indicates a risk, but the capture does not show
@@ -47,7 +49,8 @@ const Unknown HealthValue = "unknown"
 // between this value and DataSafe is not reported.
 const DataUnverified HealthValue = "unknown (snapshots not seen)"
 
-// HealthOf returns the value of the named fact of Health, or "" if the state has none.
+// HealthOf returns the value of the named health fact, such as DataFact, or "" if the state lacks
+// that fact.
 func (state *State) HealthOf(name string) HealthValue {
 	return HealthValue(state.Facts[Health][name].Text)
 }
@@ -86,10 +89,10 @@ func (c *comparer) compareHealth(changes factChanges) {
 	c.addFirstObservedOutage(changes)
 }
 
-// laterHealth returns the value of the named fact of Health in the later state, or Unknown if the
-// fact is missing. isComparable is false if the fact may be missing for a reason other than a
-// change of the cluster: the later capture is less complete, or it contains ServiceFact in place of
-// ConfiguredServiceFact.
+// laterHealth returns the value of the named health fact, such as DataFact, in the later state. If
+// the fact is missing there, the value is Unknown. isComparable is then false if the cause may lie
+// in the capture and not in the cluster: the later capture is less complete, or it contains
+// ServiceFact in place of ConfiguredServiceFact.
 func (c *comparer) laterHealth(name string) (value analyze.FactValue, isComparable bool) {
 	if concluded, exists := c.after.Facts[Health][name]; exists {
 		return concluded, true
@@ -119,10 +122,12 @@ func (c *comparer) addFirstObservedOutage(changes factChanges) {
 	}
 }
 
-// healthRanks orders the values of each fact. The best value and Unknown have the rank 0.
+// healthRanks ranks the values of each health fact: the higher the rank, the worse the value. The
+// best values and Unknown are not listed, and so have the rank 0.
 var healthRanks = map[HealthValue]int{Degraded: 1, Outage: 2, DataAtRisk: 1, DataLost: 2, ToleratesNone: 1}
 
-// IsAboutHealth reports whether the event is a change of a fact of Health.
+// IsAboutHealth reports whether the event is a change of the cluster's availability, data safety or
+// fault tolerance.
 func (e Event) IsAboutHealth() bool { return e.Kind == Health.Kind }
 
 // isHealthDecline reports whether the event changes a fact of Health to a worse value, according to

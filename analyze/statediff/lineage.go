@@ -111,9 +111,11 @@ type OlderCause string
 
 // The values of OlderCause.
 const (
-	// OlderInStore means that the metadata store was restored, or that the export is outdated.
+	// OlderInStore means that the version is lower in Restate's metadata store itself. Either that
+	// store was restored, or the export is outdated.
 	OlderInStore OlderCause = "store"
-	// OlderInCache means that the document is the copy of a node, which may lag behind the store.
+	// OlderInCache means that the document was read from a node's cache, which may lag behind the
+	// metadata store.
 	OlderInCache OlderCause = "cache"
 	// OlderByOverlap means that the captures overlap in time, so it is unknown which read the document
 	// first.
@@ -167,7 +169,8 @@ func identityWarning(before, after Stamp) string {
 	return "This is a different cluster: the cluster fingerprint differs."
 }
 
-// maxReadDelay is how long after its last known time a capture may still have read a document.
+// maxReadDelay is the assumed uncertainty of a capture's time. The capture may have read a document
+// up to this long after the latest time that is known for it (see Provenance.span).
 const maxReadDelay = 3 * time.Second
 
 // overlaps reports whether two captures may have been taken at the same time, allowing for

@@ -7,8 +7,9 @@ import (
 	"restate-lint/analyze"
 )
 
-// historyFacts maps a kind of entity to the fact that WithoutHistory removes. Golden files store
-// these facts, but their values differ even between two clusters that the same script has built.
+// historyFacts lists, by kind of entity, the facts whose values differ even between two clusters
+// that the same script has built. Golden files normally store these facts, but WithoutHistory
+// removes them.
 var historyFacts = map[analyze.EntityKind]string{
 	analyze.ClusterEntity:   "fingerprint", // random
 	analyze.PartitionEntity: "replicas",    // depend on the order in which the workers became active
@@ -47,15 +48,17 @@ func (state *State) WithoutHistory() *State {
 // IsRebuilt reports whether the state is a result of WithoutHistory.
 func (state *State) IsRebuilt() bool { return state.isRebuilt }
 
-// isOtherClusterBy reports whether the difference is discontinuous, and the given fact of the
-// cluster has changed. That fact is "fingerprint" or "name".
+// isOtherClusterBy reports whether the given fact of the cluster, which is "fingerprint" or "name",
+// shows that the two states belong to different clusters. That is so if the fact has changed, and
+// IsDiscontinuous is true.
 func (d *Difference) isOtherClusterBy(fact string) bool {
 	changesFact := func(e Event) bool { return e.Kind == analyze.ClusterEntity && e.Fact == fact }
 	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, changesFact)
 }
 
-// addressAdvice precedes the other advice if the cluster has another name, which an empty volume
-// does not explain.
+// addressAdvice is printed before newClusterAdvice or newNameAdvice if the cluster's name has
+// changed. A start on an empty volume does not change the name, so the user may have exported the
+// wrong cluster.
 const addressAdvice = "First check the address from which you exported: the cluster there has another name. "
 
 // newClusterAdvice is printed if a capture has another cluster fingerprint than its golden file. It
@@ -65,8 +68,9 @@ const newClusterAdvice = "If this cluster should have kept its data, it may have
 	"keep the old volumes, and do not accept this report. If you build a new cluster in each run, " +
 	"add `rebuilt: [NAME]` to .restate-lint.yaml, with the name of the capture."
 
-// newNameAdvice replaces newClusterAdvice if only the names tell the clusters apart, as they do for
-// a cluster that is declared as rebuilt.
+// newNameAdvice is printed in place of newClusterAdvice if the cluster's name has changed, but no
+// change of its fingerprint is known. That is the case for a cluster that is declared as rebuilt,
+// whose fingerprint is not compared (see State.WithoutHistory).
 const newNameAdvice = "If you build a cluster with another name in each run, add a redaction for that name to " +
 	"redactions.yaml beside the golden files. For names such as ci-17: " +
 	"`redactions: [{match: 'ci-[0-9]+', placeholder: '[cluster]', reason: differs in each run}]`"

@@ -65,7 +65,9 @@ func (r Record) Title() string {
 	return r.Fingerprint + ": " + r.Affected.String()
 }
 
-// elements returns the set that r affects, or else a set of one element that stands for r.
+// elements returns the segments, logs or partitions that r affects. We call these the elements of
+// the finding. If r affects none, the result has one placeholder element with the severity of r, so
+// that all findings can be compared in the same way.
 func (r Record) elements() lint.Set {
 	if !r.Affected.IsZero() {
 		return r.Affected
@@ -77,8 +79,9 @@ func (r Record) elements() lint.Set {
 	return lint.Set{Ranges: []lint.Range{element}}
 }
 
-// part returns a copy of r that affects only the elements that are also in the given set. Their
-// severities are taken from that set. ok is false if there are no such elements.
+// part returns a copy of r that is limited to the segments, logs or partitions that are also in the
+// given set (see elements). Their severities are taken from that set. ok is false if r and the set
+// have nothing in common.
 func (r Record) part(set lint.Set) (part Record, ok bool) {
 	common := set.Intersect(r.elements())
 	if common.IsZero() || r.Affected.IsZero() {

@@ -45,9 +45,10 @@ func (state *State) settingOn(setting analyze.Entity, node cluster.NodeID) analy
 // of such a setting is withheld (see analyze.FactValue.Withheld).
 var neverWithheld = []string{"null", "true", "false", "[]"}
 
-// isDefaultSetting reports whether e is a setting whose named fact equals the default on every node
-// that the fact applies to. It returns false if a default is unknown. A withheld secret value is
-// assumed to equal the default, unless the default is in neverWithheld.
+// isDefaultSetting reports whether e is a server setting that has its default value. The argument
+// fact selects the nodes to examine: UniformValueFact for all nodes, or an id such as "N1" for one.
+// It returns false if a default is unknown. If the capture has withheld the value as a secret, the
+// value is assumed to be the default, unless the default is in neverWithheld.
 func (state *State) isDefaultSetting(e analyze.Entity, fact string) bool {
 	if e.Kind != analyze.SettingEntity {
 		return false

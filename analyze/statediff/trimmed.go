@@ -14,8 +14,9 @@ import (
 // trimmed, and an export does not query them. So an export can still report an error about a
 // segment that an earlier full capture showed to be trimmed.
 
-// TrimmedSegments returns the segments that are still in their chains, but below the trim point. A
-// golden file records that only for the segments with an absent member.
+// TrimmedSegments returns the segments that lie below their log's trim point, but are still listed
+// in the log metadata. For a state from a golden file, the result includes only segments with an
+// absent member, because the file does not record which other segments are trimmed.
 func (state *State) TrimmedSegments() lint.Set {
 	switch {
 	case !state.HasLiveState():
@@ -31,10 +32,11 @@ func (state *State) TrimmedSegments() lint.Set {
 	})
 }
 
-// WithTrimmed returns a copy of the state in which the given segments count as trimmed, for use
-// when an earlier capture showed that they are. Findings about the data in those segments become
-// less severe, and the findings about data that only they caused are dropped. The receiver is not
-// modified, and is itself returned if nothing would change.
+// WithTrimmed returns a copy of the state in which the given segments count as trimmed. Use it when
+// an earlier capture has shown that they are trimmed. Findings about the data in those segments
+// become less severe. Another finding about data is dropped if all its causes are findings that now
+// affect only trimmed segments. WithTrimmed does not modify the receiver, and returns the receiver
+// itself if nothing would change.
 func (state *State) WithTrimmed(trimmed lint.Set) *State {
 	trimmed = state.withoutTrimmed(trimmed)
 	if trimmed.IsZero() {
