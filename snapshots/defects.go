@@ -76,11 +76,12 @@ func (s *Snapshot) MayHaveNewerFormat(log *Log) bool {
 	return !s.NewerRelease().IsZero() && !log.IsParsed()
 }
 
-// maxDefectGaps is the number of distinct defects of one document that get a gap of their own.
+// maxDefectGaps limits the number of gaps that report the defects of one document. Any further
+// defects are only counted.
 const maxDefectGaps = 20
 
-// findDefects adds gaps for the defects of nodes_config and bifrost_config. The gaps keep every
-// command from reporting that the capture passed.
+// findDefects adds gaps for the defects of nodes_config and bifrost_config. While a capture has
+// such a gap, no command reports that it passed.
 func (s *Snapshot) findDefects() {
 	if s.Nodes != nil {
 		s.addDefectGaps(documents.NodesConfig, s.Nodes.Document, s.invalidValues(s.Nodes.Document, s.Anomalies))
@@ -162,10 +163,12 @@ func (a Anomaly) describe() string {
 	return "the " + a.Subject + " is " + a.Value + ", expected " + a.Expected
 }
 
-// addDefectGaps adds gaps with line and column for the given defects, if there are any, and records
-// the defects for Mistakes. Defects with the same reason share a gap. Beyond maxDefectGaps gaps,
-// the remaining defects are only counted. d is the document of the given kind, or the query result
-// that replaces it.
+// addDefectGaps reports the given defects of d as gaps in s.Gaps, with line and column. It also
+// saves the defects, so that Snapshot.Mistakes can list them. d is the document of the given kind,
+// or the SQL query result that substitutes for that document.
+//
+// Defects with the same reason share a gap. At most maxDefectGaps gaps are added, and the last one
+// states how many defects remain.
 func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, defects []defect) {
 	if len(defects) == 0 {
 		return
@@ -196,8 +199,9 @@ func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, def
 // addUndecodableLogsGap adds one gap for all logs with segments that cannot be decoded, unless the
 // log metadata already has a gap for malformed content.
 //
-// The parameter malformed lists the undecodable segments for which the capture gives no sign of a
-// newer Restate release. They are recorded for Mistakes.
+// malformed lists the undecodable segments that count as mistakes, because nothing in the capture
+// suggests that a newer Restate release wrote them. They are saved, so that Snapshot.Mistakes can
+// list them.
 func (s *Snapshot) addUndecodableLogsGap(malformed []defect) {
 	var ids []cluster.LogID
 	for log := range s.Logs.All() {

@@ -1,9 +1,11 @@
 package snapshots
 
 // AddressHint is printed with the restatectl commands that export documents, and tells the user to
-// add the address options. The printed commands cannot include --single-address, because restatectl
-// refuses that option if RESTATECTL_ADDRESS is set, and restatectl 1.3.2 lacks it. Yet behind a
-// forwarded port, an export without the option fails, or reads another cluster.
+// add the address options. These options matter behind a forwarded port, where an export without
+// --single-address fails or reads another cluster.
+//
+// The printed commands cannot include --single-address themselves, because restatectl refuses that
+// option if RESTATECTL_ADDRESS is set, and restatectl 1.3.2 lacks it.
 const AddressHint = "Use the same address options as before."
 
 // ReplacementHint is printed after the advice to export a damaged document again. All files in a

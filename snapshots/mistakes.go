@@ -12,10 +12,10 @@ import (
 // one gap for each mistake, sorted by file and position. It reads the files again to find the line
 // and column of each mistake.
 //
-// The result differs from the unreadable entries of s.Gaps in three ways. Each repetition of a
-// mistake gets its own gap. The unknown values and duplicate keys of nodes_config and
-// bifrost_config are included, with the flaw documents.Ambiguous. Errors that probably follow from
-// an earlier error are left out.
+// The result resembles the entries of s.Gaps for unreadable input, with three differences. A
+// mistake that occurs in several places gets one gap for each place. The unknown values and
+// duplicate keys of nodes_config and bifrost_config are included, with Gap.Flaw set to
+// documents.Ambiguous. Errors that probably follow from an earlier error are left out.
 func (s *Snapshot) Mistakes() []documents.Gap {
 	mistakes := append(s.ambiguousValues(), s.defectGaps...)
 	documents.LocateGaps(mistakes)
@@ -46,8 +46,9 @@ func (s *Snapshot) Mistakes() []documents.Gap {
 // Together they stay within the number of gaps that documents.LocateGaps processes.
 const MaxMistakes = documents.MaxGaps / 4
 
-// addMistakes records up to MaxMistakes of the given defects for Mistakes to return. Each becomes a
-// copy of template with the position and the reason of the defect.
+// addMistakes saves the first MaxMistakes of the given defects, so that Snapshot.Mistakes can list
+// them. It saves each defect as a copy of the template gap, with the position and the reason of
+// that defect.
 func (s *Snapshot) addMistakes(template documents.Gap, defects []defect) {
 	for _, found := range defects[:min(len(defects), MaxMistakes)] {
 		template.Pos, template.Reason, template.Family = new(found.pos), found.place+found.reason, found.reason

@@ -81,10 +81,10 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	n.setNodes(distinct)
 }
 
-// compareDuplicateNodes decides which of two entries with the same id to keep, and returns a
-// positive number for a. It prefers the higher generation, and then a registered node to a
-// tombstone. Restate prints entries in random order, so ties are broken by the other fields first,
-// and only then by the position in the file.
+// compareDuplicateNodes decides which of two entries with the same id to keep. It returns a
+// positive number if the first entry should be kept. It prefers the higher generation, and then a
+// registered node to a tombstone. Restate prints entries in random order, so ties are broken by the
+// other fields first, and only then by the position in the file.
 func compareDuplicateNodes(a, b *Node) int {
 	rank := func(node *Node) int {
 		switch {
@@ -211,8 +211,9 @@ func decodeRoles(v text.Value) (list []cluster.Role, ok bool) {
 	return list, true
 }
 
-// coversAllRoles reports whether v, the roles of a node, states for every role whether the node has
-// it. The array in a document always does, but a table row needs a column for each role.
+// coversAllRoles reports whether v, the roles of a node, is a complete list, so that a role that it
+// does not mention is one that the node lacks. The array in a document is always complete. A table
+// row is complete only if it has a column for each role.
 func coversAllRoles(v text.Value) bool {
 	return !v.InRow() || lists.All(cluster.Roles, func(role cluster.Role) bool {
 		return v.Object().Get(string(role), "").IsBool()

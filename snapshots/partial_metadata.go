@@ -19,9 +19,10 @@ type PartialMetadata struct {
 	LacksNodesets bool
 }
 
-// PastedLoglets returns the loglets whose nodesets can be checked with s.Presence when pasted
-// tables replace a missing document. The loglets come from the log metadata if that was captured,
-// and otherwise from the pasted tables. The result is nil if s.Partial is nil.
+// PastedLoglets returns the loglets to check in a capture that contains tables pasted from the
+// output of restatectl in place of a missing document. The caller can look up their members with
+// s.Presence. The loglets come from the log metadata if that was captured, and otherwise from the
+// pasted tables. The result is nil if s.Partial is nil.
 func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 	if s.Partial == nil {
 		return nil

@@ -46,8 +46,9 @@ func ReadDocument(scanner *text.Scanner, source *text.Source, storeKey string) *
 	return d
 }
 
-// ResemblesExport reports whether d has a valid version or a valid entry. For a document with a
-// WrongShape, this distinguishes an edited export from the JSON of another program.
+// ResemblesExport reports whether d has a valid version or a valid entry. If d is not structured
+// like an export (d.WrongShape is set), this distinguishes an edited export from the JSON of
+// another program.
 func (d *PendingDocument) ResemblesExport() bool { return d.Version > 0 || d.shape.hasValidEntry }
 
 // decodeVersion decodes the version of a metadata document. It returns 0 for an invalid one.

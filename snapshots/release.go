@@ -42,9 +42,10 @@ func (s *Snapshot) findNewestRelease() cluster.Release {
 	return slices.MaxFunc(recording, func(a, b *Node) int { return a.Release.Compare(b.Release) }).Release
 }
 
-// decideRelease computes the results of Release and ReleaseOf. The parameter marked lists the
-// releases that last used the captured data directories. Nodes that record no release are assumed
-// to run the oldest of these releases that is consistent with the nodes configuration.
+// decideRelease computes the results of Release and ReleaseOf. Its argument lists the releases that
+// last used the captured data directories. That list matters for nodes whose entries record no
+// release. They are assumed to run the oldest listed release that is consistent with the nodes
+// configuration.
 func (s *Snapshot) decideRelease(marked []cluster.Release) {
 	s.unrecordedRelease = s.inferUnrecordedRelease()
 	for _, release := range slices.SortedFunc(slices.Values(marked), cluster.Release.Compare) {
@@ -89,10 +90,11 @@ func (s *Snapshot) inferUnrecordedRelease() cluster.ReleaseRange {
 	return all.Without(cluster.CreatesFingerprint)
 }
 
-// hasExactNodes reports whether s.Nodes mirrors the stored document so exactly that conclusions can
-// be drawn from absent values. That is not so for a query result, which may omit columns, or for a
-// document that is incomplete or has invalid values, which are read as absent. Nor is it so for a
-// document without the field cluster_fingerprint, which was shortened or is older than Restate 1.3.
+// hasExactNodes reports whether a value that is absent from s.Nodes is certain to be absent from
+// the document in the metadata store too. It is false for an SQL query result, which may omit
+// columns. It is false for a document that is incomplete or has invalid values, because those are
+// read as absent. It is also false for a document without the field cluster_fingerprint, because
+// such a document was shortened or is older than Restate 1.3.
 func (s *Snapshot) hasExactNodes() bool {
 	if s.Nodes == nil || s.Nodes.Len() == 0 || !s.Nodes.hasFingerprintField {
 		return false

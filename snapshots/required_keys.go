@@ -63,7 +63,9 @@ func requireVariant(v gjson.Result, key string) *mismatch {
 	return nil
 }
 
-// nodeMismatch returns the first mismatch in the outline of an element of "nodes", or nil.
+// nodeMismatch checks that an element of "nodes" has the form [id, {"Node": {…}}], without
+// examining the fields of the node. It returns the first mismatch, or nil. It also accepts another
+// capitalized key in place of "Node", which the decoder reports.
 func nodeMismatch(entry text.Value) *mismatch {
 	pair, isPair := entry.TwoElements()
 	if !isPair || !pair[1].IsObject() {
@@ -84,7 +86,8 @@ func partitionMismatch(entry text.Value) *mismatch {
 	return cmp.Or(requireKeys(partition, "key_range"), requireKeys(partition.Get("key_range"), "start", "end"))
 }
 
-// segmentMismatch returns the first mismatch in the outline of an element of a chain, or nil.
+// segmentMismatch checks that an element of a chain has the form [base LSN, {…}], and that the
+// object has the key "kind" or "params". It returns the first mismatch, or nil.
 func segmentMismatch(element text.Value) *mismatch {
 	pair, isPair := element.TwoElements()
 	if !isPair || !pair[1].IsObject() {

@@ -58,7 +58,8 @@ func (c *shapeCheck) record(found *mismatch) {
 	c.hasValidEntry = c.hasValidEntry || found == nil
 }
 
-// checkShape sets d.WrongShape if d is from a file that cannot be read as an export.
+// checkShape sets d.WrongShape if the JSON of d is not structured like an export. It checks only
+// documents from files, and not values that were read from a copy of a metadata store.
 func (d *PendingDocument) checkShape() {
 	switch {
 	case d.IsStoreValue: // a mismatch is real corruption, which the decoders report
@@ -99,10 +100,10 @@ func (d *PendingDocument) checkOutline() {
 	}
 }
 
-// checkPartitionKeys sets d.WrongShape if d lacks required keys. It handles the documents other
-// than nodes_config and bifrost_config. If only some entries of a partition table lack keys, it
-// drops these entries and records one gap, because their zero values would look like broken key
-// ranges.
+// checkPartitionKeys checks a document other than nodes_config and bifrost_config, and sets
+// d.WrongShape if the document lacks required JSON keys. If only some entries of a partition table
+// lack keys, it drops these entries and records one gap instead. Their missing values would
+// otherwise be read as zero, and look like broken key ranges.
 func (d *PendingDocument) checkPartitionKeys() {
 	if d.Kind == documents.PartitionTable {
 		d.Lists["partitions"] = slices.DeleteFunc(d.Lists["partitions"], func(entry text.Value) bool {
