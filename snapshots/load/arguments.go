@@ -116,11 +116,13 @@ func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err erro
 	return file, rest, info, nil
 }
 
-// resolveFile resolves a path argument that leads to or through a regular file. loc is the location
-// of that file, and the file system contains it under its base name.
+// resolveFile resolves a path argument that names a regular file, or a path inside an archive. loc
+// is the location of the file or archive, and the given file system contains it under its base
+// name. rest is the remainder of the argument after that file, or "." if there is none.
 //
 // For an ordinary file, the result is the file itself, and rest must be ".". For a compressed file,
-// it is the decompressed content. For an archive, it is the path rest inside the archive.
+// the result is the decompressed content. For an archive, it is the file or directory that rest
+// names inside the archive.
 func resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
 	name := path.Base(loc.absPath)
 	contents, single, err := archives.NewFS(file).OpenArchive(name)

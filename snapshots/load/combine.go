@@ -54,10 +54,12 @@ func (s *search) attach(capture *candidate, dir *folder, others []*candidate) {
 	}
 }
 
-// adoptOnlyStore makes a copy of a metadata store, which was found as one of the captures below, a
-// part of the given capture. It does so only if there is no second copy, either below or in the
-// capture, and if the subfolder with the copy contains no other capture. It returns the captures
-// below that remain separate.
+// adoptOnlyStore merges a copy of a metadata store that lies in a subfolder into the given capture.
+// below lists the captures that were found in the subfolders, and the copy is one of them.
+// adoptOnlyStore returns the ones that remain separate.
+//
+// Nothing is merged if there is a second copy, in a subfolder or in the capture itself, or if the
+// subfolder with the copy contains another capture.
 func (s *search) adoptOnlyStore(capture *candidate, below []*candidate) []*candidate {
 	copies := lists.Filter(below, func(other *candidate) bool { return other.kind == roleStore })
 	if len(copies) != 1 {
@@ -82,8 +84,9 @@ func (c *candidate) absorb(other *candidate) {
 	}
 }
 
-// isCopiedBucket reports whether dir is the copy of one cluster's bucket: the only capture below it
-// is a metadata store, and there are partition snapshots beside that.
+// isCopiedBucket reports whether dir is a copy of one cluster's bucket. That is the case if its
+// subfolders contain partition snapshots and exactly one capture, which is a metadata store. below
+// lists the captures that were found in the subfolders.
 func (s *search) isCopiedBucket(dir *folder, below []*candidate) bool {
 	return len(below) == 1 && below[0].kind == roleStore && len(dir.folders) > 1 &&
 		len(s.withRole(s.freeFiles(dir.folders...), roleRepository, roleSnapshotData)) > 0

@@ -21,8 +21,9 @@ import (
 // errCapturesBelow is the reason why Find rejects a directory that Loader.Expand would search.
 var errCapturesBelow = errors.New("is not a capture, but has captures below it")
 
-// An Expansion is the result of Loader.Expand. It keeps the archives open that Expand had to
-// decompress for the first path, so the caller must continue with exactly one call of Find or List.
+// An Expansion is the result of Loader.Expand. The archives that Expand decompressed for the first
+// path are still open, so the caller must next call either Expansion.Find or Expansion.List,
+// exactly once.
 type Expansion struct {
 	// Paths has one path argument for each argument of Expand.
 	Paths  []string
@@ -68,8 +69,9 @@ func (l Loader) Expand(args ...string) Expansion {
 }
 
 // hasOnlyCapturesBelow reports whether dir is not a capture itself, but has captures below it, so
-// that Find would reject it with errCapturesBelow. The captures that this search finds cannot be
-// reused, because the search assumes that each unopened archive is a capture.
+// that Find would reject it with errCapturesBelow. It runs a quick search for this, and discards
+// the captures that it finds. They are unreliable, because the search leaves some archives unopened
+// and assumes that each is a capture.
 func (f *finder) hasOnlyCapturesBelow(dir location) bool {
 	listing := &search{finder: f, root: &folder{location: dir}}
 	inMetadata := listing.freeFiles(listing.subfolders(listing.root, metadataDir)...)
@@ -126,7 +128,8 @@ func (s *search) notACaptureError(below []*candidate) error {
 //
 // It returns "" if the names do not identify the newest capture, or if the searched directory has
 // an entry with a later date, which may be a failed export. An older export must not be suggested,
-// because a command such as upgrade may pass on it although it would refuse the newest.
+// because a check such as `restate-lint upgrade` may succeed for the older export and fail for the
+// newest.
 func (s *search) suggestNewest(captures []*candidate) string {
 	timeOf := func(name string) time.Time {
 		parsed, _ := dated.Parse(name) // zero without a date
@@ -143,9 +146,10 @@ func (s *search) suggestNewest(captures []*candidate) string {
 	return wording.If(isCertain, ", such as "+QuoteArg(newest.loc.displayPath))
 }
 
-// describeOwnInput describes a file that is not part of any capture, but may be what the user meant
-// to check. The result follows the file's name in a message, for example "is a server
-// configuration". It is "" for any other file.
+// describeOwnInput returns a phrase for an error message if f belongs to no capture, but may be
+// what the user meant to check: a failed export, a server configuration or output of restatectl.
+// The phrase follows the file's name, as in "is a server configuration". For any other file, the
+// result is "".
 func (s *search) describeOwnInput(f *file) string {
 	if f.isTaken {
 		return ""
@@ -162,8 +166,8 @@ func (s *search) describeOwnInput(f *file) string {
 }
 
 // isFailedText reports whether f is a text file that looks like the output of a failed command: its
-// first line contains an error message, or it is empty and has the extension .txt or .out. Other
-// prose does not count, although it would in a JSON file (see isFailedOutput).
+// first line contains an error message, or it is empty and has the extension .txt or .out. This is
+// stricter than isFailedOutput, which treats any prose in a .json file as a failure.
 func (s *search) isFailedText(f *file) bool {
 	extension := path.Ext(f.path)
 	if !slices.Contains([]string{".txt", ".out", ""}, extension) {

@@ -8,7 +8,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A File is the content of one file of a capture, or of one document from a store in the capture.
+// A File is the content of one file of a capture, or of one metadata document that was decoded from
+// a database or bucket in the capture.
 type File struct {
 	// Name is the slash-separated path relative to the capture.
 	Name    string
@@ -24,9 +25,10 @@ const maxExtractedSize = 128 << 20
 
 var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files from the capture")
 
-// Extract returns the capture as plain files in memory: its own files, decompressed, and the
-// documents of its stores as JSON. The stores themselves are replaced by a summary,
-// StoreSummaryFile, so their other content is omitted. storeCount is the number of stores.
+// Extract returns the capture as plain files in memory. The files of the capture are decompressed.
+// Its stores (copies of databases and buckets) are replaced by the metadata documents in them, as
+// JSON, and by a summary named StoreSummaryFile. Any other content of the stores is omitted.
+// storeCount is the number of stores.
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
 func Extract(capture CaptureRef) (files []File, storeCount int, err error) {

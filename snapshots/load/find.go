@@ -42,8 +42,9 @@ type Loader struct {
 	OnTestdata func(dir string)
 }
 
-// Find locates the captures at the given paths. It reads at most the beginning of some files. Each
-// path is one of the following:
+// Find locates the captures at the given paths. It reads at most the beginning of some files.
+// Below, a store is a copy of a node's database, of etcd's data or of a metadata bucket. Each path
+// is one of the following:
 //
 //   - Loose files, which hold metadata documents, SQL tables or other restatectl output, together
 //     form one capture, named after their common directory. If two of them contain the same
@@ -158,8 +159,9 @@ func (f *finder) addPath(arg string) error {
 	return nil
 }
 
-// searchDir searches the directory or archive at loc, and records the single capture that it stands
-// for. If recursive is set, it records every capture at or below loc instead.
+// searchDir searches the directory or archive at loc, and records in f the captures that it finds.
+// If recursive is set, it records every capture at or below loc. Otherwise it records the one
+// capture that loc itself denotes (see onlyCapture).
 func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	searched, found := f.search(loc, recursive)
 	var only *candidate
@@ -201,10 +203,11 @@ func (s *search) noCaptureError() error {
 	return err
 }
 
-// onlyCapture selects, from the captures that were found, the one that a path argument without
-// "/..." stands for. That is the directory itself, the only capture in an archive, or the extracted
-// output of the capture script. Everything that the selected capture leaves out is recorded in it
-// as a gap. onlyCapture returns a *PathError unless exactly one capture qualifies.
+// onlyCapture chooses the one capture to read for a path argument without "/...", among the
+// captures that the search found. It chooses the directory itself, the only capture in an archive,
+// or the extracted archive of `restate-lint capture`. The other captures, and the other input that
+// will not be read, are recorded as gaps in the chosen capture. onlyCapture returns a *PathError
+// unless exactly one capture qualifies.
 func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	matches := lists.Filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
 	onDisk := lists.Filter(found, func(c *candidate) bool { return c.loc.isOnDisk() })
@@ -236,9 +239,10 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	return only, nil
 }
 
-// skipSurroundings records gaps for the input that will not be read once onlyCapture has selected a
-// capture: the other captures that were found, and the evidence outside the selected capture's
-// directory. The gaps are added to the selected capture.
+// skipSurroundings adds gaps to the capture that onlyCapture has chosen, for the input around it
+// that will not be read. That input consists of the other captures that were found, and of the
+// partition snapshots, server logs, configurations and bucket listings outside the chosen capture's
+// directory.
 func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 	for _, other := range found {
 		if other != only {

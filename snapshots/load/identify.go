@@ -27,9 +27,10 @@ var roleOfClass = map[evidence.FileClass]fileRole{
 // identifyingReaders lets a search of many files reuse the buffer of one evidence.Reader.
 var identifyingReaders = sync.Pool{New: func() any { return evidence.NewReader("") }}
 
-// identifyText classifies a file that is not part of a store by head, the beginning of its content.
-// It returns the file's role, and the keys of those documents in it that a capture may contain only
-// once. isNamed is set if the user passed the file as a path argument.
+// identifyText classifies a file that is not part of a copied database or bucket. It judges by
+// head, the beginning of the file's content. It returns the file's role, and the metadata keys of
+// the documents in the file, limited to documents that must not occur twice in a capture. isNamed
+// is set if the user passed the file as a path argument.
 func identifyText(source *text.Source, head []byte, isNamed bool) (fileRole, []string) {
 	reader := identifyingReaders.Get().(*evidence.Reader)
 	defer identifyingReaders.Put(reader)

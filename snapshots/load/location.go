@@ -83,8 +83,9 @@ func (loc location) relative(name string) string {
 	return up + name
 }
 
-// entryToward returns the first directory entry on the way from loc to the path name. For example,
-// if the relative path is "a/b/c", it returns "a", and if it is "../x/y", it returns "../x".
+// entryToward returns the first directory entry on the way from loc to the given path. For example,
+// if that path, relative to loc, is "a/b/c", it returns "a", and if it is "../x/y", it returns
+// "../x".
 func (loc location) entryToward(name string) string {
 	elements := strings.Split(loc.relative(name), "/")
 	first := slices.IndexFunc(elements, func(element string) bool { return element != ".." })

@@ -14,8 +14,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// ErrDuplicateDocument is wrapped by the error of Find if two loose files contain the same
-// document, or come from the folders of two exports, and so cannot belong to one capture.
+// ErrDuplicateDocument means that files that were passed as separate arguments cannot form one
+// capture, because two of them contain the same document, or come from the folders of two exports.
+// The error of Find wraps it.
 var ErrDuplicateDocument = errors.New(
 	"files on one command line form one capture; use one directory for each capture")
 
@@ -107,8 +108,8 @@ func (f *finder) reportDuplicateDocument() bool {
 // passes only the changed files may pair prod/nodes_config.json with staging/bifrost_config.json,
 // which would leave prod/bifrost_config.json unchecked.
 //
-// A document under another name, or from a pipe, may join any export. That is how a user tries an
-// edited copy.
+// It is no error to combine an export with a document that has another file name, or that comes
+// from a pipe. That lets a user try an edited copy of one document.
 func (f *finder) reportMixedExports() bool {
 	passed := make(map[string]bool)
 	for _, file := range f.looseFiles {

@@ -54,9 +54,10 @@ func isNodeDir(dir string) bool {
 	})
 }
 
-// EvidencePaths returns the files and folders of a plain export that hold evidence, whether it is
-// read or skipped. Unlike Files, it omits earlier reports and unrelated files. The paths are
-// slash-separated, and relative to Path.
+// EvidencePaths returns the files and folders of c that contain information about the cluster,
+// whether they are read or skipped. It is meant for a capture for which IsPlainExport is true.
+// Unlike c.Files, it omits earlier reports and unrelated files. The paths are slash-separated, and
+// relative to c.Path.
 func (c CaptureRef) EvidencePaths() []string {
 	return append(c.inputFiles(), lists.Map(c.Gaps(), func(gap documents.Gap) string { return string(gap.Source) })...)
 }

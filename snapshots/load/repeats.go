@@ -17,9 +17,11 @@ type RepeatDetector struct {
 }
 
 // IsRepeat reports whether c equals the capture of the previous call, byte for byte, so that Read
-// would return the same result apart from the name. It returns false for a capture that has gaps
-// (see CaptureRef.Gaps), more than 16 MiB, or files other than JSON. It also returns false, without
-// reading any file, unless both captures have a date in their names and the same file names.
+// would return the same result apart from the name.
+//
+// It reads the files only if the names of both captures contain a date, and both captures have the
+// same file names. Otherwise it returns false. It also returns false for a capture that has gaps
+// (see CaptureRef.Gaps), is larger than 16 MiB, or contains files other than JSON.
 func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	before := *r
 	*r = RepeatDetector{previous: c}

@@ -20,8 +20,9 @@ import (
 // search, if the file's path does not decide where it belongs, and otherwise by CaptureRef.open.
 type fileRole uint8
 
-// The roles of files. A file with roleStore or a later role makes its directory a capture. Those
-// roles are declared in ascending order of precedence; see search.kindOf.
+// The roles of files. roleStore and the roles after it make the file's directory a capture. If the
+// files of a directory have several of these roles, the one that is declared last decides the kind
+// of the capture; see search.kindOf.
 const (
 	unclassified       fileRole = iota
 	roleOther                   // any other file; the reader decides whether to use it
@@ -48,7 +49,8 @@ const (
 // definesCapture reports whether a file with the role makes its directory a capture.
 func (r fileRole) definesCapture() bool { return r >= roleStore }
 
-// isStored reports whether files with the role are part of a copied store.
+// isStored reports whether files with the role are part of a store, that is, of a copy of a node's
+// database, of etcd's data or of a metadata bucket.
 func (r fileRole) isStored() bool {
 	return r == roleStore || r == roleDatabase || r == roleDatabasePart
 }
@@ -72,8 +74,8 @@ const lfsPointerPrefix = "version https://git-lfs.github.com/spec/"
 // dumpFilePrefix begins the default name of the file that `restatectl status --dump` writes.
 const dumpFilePrefix = "restate-status"
 
-// rotatedLogPattern matches the names that logrotate gives to logs. They may be empty, or in a
-// format that is not read, but hold no capture.
+// rotatedLogPattern matches the names that logrotate gives to log files. Such a file never contains
+// a capture, so it is no error if it is empty or in an unsupported format.
 var rotatedLogPattern = text.LazyRegexp(`\.log[-.\d]*(?:\.(?:gz|xz|bz2|zst|lz4))?$`)
 
 var (
@@ -99,8 +101,8 @@ func roleByPath(name string) fileRole {
 	return unclassified
 }
 
-// unreadableRoles lists the roles of files that take the place of evidence but cannot be read, with
-// the error to report for each.
+// unreadableRoles lists the roles of files that may represent useful input but cannot be read, such
+// as an encrypted export. It maps each role to the error to report.
 var unreadableRoles = map[fileRole]error{
 	roleLFSPointer: errLFSPointer, roleEncrypted: errEncrypted, roleAlteredArchive: archives.ErrAltered,
 }
@@ -140,9 +142,9 @@ func isPlaceholder(entry fs.DirEntry) bool {
 // by a text conversion (see archives.IsAltered). Software packages do not count. head is the
 // beginning of the file.
 //
-// Any amount of output may precede an archive, so a file that is named like an archive is searched
-// in full, provided that it does not exceed evidence.MaxTextSize. Other files, and software
-// packages, are examined in full later, when they are read as text.
+// The preceding output can be longer than head. So if the file is named like an archive, and does
+// not exceed evidence.MaxTextSize, isAlteredArchive examines the whole file. Other files, and
+// software packages, are examined in full only later, when they are read as text.
 func isAlteredArchive(source *text.Source, head []byte) bool {
 	name := string(source.Name)
 	hasArchiveName := archives.TrimExtensions(name) != name
@@ -221,8 +223,9 @@ func classify(fsys fs.FS, name string, named bool) classification {
 	return class
 }
 
-// damagedCaptureError returns an error if the unrecognized file name, which starts with head, is an
-// unreadable archive or a failed status dump.
+// damagedCaptureError returns an error if a file whose content was not recognized is an unreadable
+// archive, or the output of a failed `restatectl status --dump`. name is the file's path in fsys,
+// and head is the beginning of its content.
 func damagedCaptureError(fsys fs.FS, name string, head []byte) error {
 	if err := archiveError(fsys, name); err != nil {
 		return err
@@ -254,9 +257,9 @@ func isFailedOutput(name string, head []byte) bool {
 // begin in this way.
 var errorMessagePattern = text.LazyRegexp(`^(?:[<\x1b]|/?[A-Za-z][\w/.-]*[: ])`)
 
-// mayBeText reports whether a file for which roleBySignature returned r should also be examined as
-// text. named is set if the user passed the file as a path argument. Such a file is examined even
-// if it is named like a part of a database.
+// mayBeText reports whether a file should also be classified by its text, after roleBySignature has
+// given it the role r. The argument named is true if the user passed the file as a path argument.
+// In that case, the text is examined even if the file name suggests a part of a database.
 func mayBeText(r fileRole, name string, named bool) bool {
 	if named {
 		return r == roleOther || r == roleDatabasePart

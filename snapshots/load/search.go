@@ -14,8 +14,8 @@ import (
 )
 
 // A search groups the files below one path argument into captures, by their paths and roles. A
-// document or a store makes its directory a capture, and other evidence belongs to the nearest
-// capture above it.
+// directory is a capture if it contains a metadata document or a store (a copy of a database or
+// bucket). Other input, such as a server log, belongs to the nearest capture above it.
 type search struct {
 	*finder
 	root          *folder
@@ -42,8 +42,8 @@ type candidate struct {
 	isUnopened bool
 }
 
-// isFinal reports whether c is certain to remain a capture of its own. A store is not, because it
-// may become a part of a capture above it.
+// isFinal reports whether c is certain to remain a capture of its own. It is false if c is only a
+// copy of a database or bucket, which may still be merged into a capture above it.
 func (c *candidate) isFinal() bool { return c.kind >= roleDocument }
 
 // search searches the directory or archive at loc. It returns the state of the search, and the
@@ -84,7 +84,8 @@ func (s *search) withRole(files []*file, roles ...fileRole) []*file {
 //
 // It decides whether dir is a capture before it visits the subfolders, because a capture includes
 // folders such as metadata, which would otherwise count as captures of their own. It combines the
-// results afterwards, because only then is it known whether a store below dir is the only one.
+// results afterwards, because a copy of a metadata store in a subfolder joins the capture only if
+// no other subfolder has one.
 func (s *search) visit(dir *folder, isInCapture bool) []*candidate {
 	own := s.ownCapture(dir, isInCapture)
 	if own != nil || isInCapture {
@@ -214,8 +215,8 @@ func (s *search) isEpochFolder(dir *folder) bool {
 	return others < len(dir.files)
 }
 
-// takeWALDirs adds to capture, which is at dir, the separate directories in which its RocksDB
-// databases keep their write-ahead logs.
+// takeWALDirs adds the write-ahead logs of the capture's RocksDB databases to the capture. RocksDB
+// can keep these logs in a directory apart from the database. dir is the folder of the capture.
 func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 	for _, f := range capture.files {
 		if path.Base(f.path) == "CURRENT" {
@@ -226,13 +227,13 @@ func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 	}
 }
 
-// kindOf returns the role with the highest precedence among the given files, which decides whether
-// they form a capture.
+// kindOf returns the highest role among the given files, in the order in which the roles are
+// declared. That role decides whether the files form a capture.
 //
 // It first looks for a name such as nodes_config.json, because that needs no I/O. A name without an
-// extension, such as nodes_config, is considered only after the content, because the file may be an
-// object of a bucket. If the content is not recognized, that name still yields roleDocument, so
-// that a failed export is reported.
+// extension, such as nodes_config, may also belong to an object of a bucket, so kindOf examines the
+// content of such a file first. If the content is not recognized, the name yields roleDocument
+// after all, so that a failed export is reported.
 func (s *search) kindOf(files []*file) (kind fileRole) {
 	if slices.ContainsFunc(files, hasExportName) {
 		return roleDocument
@@ -249,8 +250,8 @@ func (s *search) kindOf(files []*file) (kind fileRole) {
 	return kind
 }
 
-// hasExportName reports whether f is named like an exported document, and not like an object of a
-// bucket.
+// hasExportName reports whether f is named like an exported document, such as nodes_config.json. It
+// requires the extension .json, because a file without it may be an object of a bucket.
 func hasExportName(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
 
 // hasExports reports whether dir contains a subfolder named metadata, or a file that is named like
@@ -316,7 +317,8 @@ func (s *search) takeFiles(capture *candidate, dir *folder) {
 	}))
 }
 
-// skip records that the evidence at the path name, which is relative to c, is not read.
+// skip adds a gap to c, to record that a file or folder is not read for the given reason. name is
+// its path relative to c.
 func (c *candidate) skip(name, reason string) {
 	gap := documents.SkippedInput(text.Untrusted(name), reason)
 	isRepeated := len(c.skipped) > 0 && c.skipped[len(c.skipped)-1] == gap
@@ -328,9 +330,9 @@ func (c *candidate) skip(name, reason string) {
 // reportUnreadable reports every file and folder that may hold a capture but cannot be read, and
 // returns whether it recorded any error.
 //
-// If the path argument stands for a single capture, the parameter only is that capture, and an
-// unreadable path outside it becomes a gap in it instead of an error. Otherwise only is nil, and
-// every unreadable path is an error.
+// If the path argument denotes a single capture, the caller passes that capture. An unreadable path
+// outside the capture is then recorded as a gap of the capture instead of as an error. Otherwise
+// the caller passes nil, and every unreadable path is an error.
 func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 	for _, found := range s.findUnreadable() {
 		loc := s.root.child(s.root.relative(found.path))
@@ -348,7 +350,8 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 	return hasErrors
 }
 
-// An unreadablePath is a file or folder that may hold a capture, or a part of one.
+// An unreadablePath is a file or folder that cannot be read, and that may contain a capture or a
+// part of one.
 type unreadablePath struct {
 	path        string // in the file system of the search
 	err         error
@@ -401,8 +404,8 @@ func (f *folder) hasTakenFile() bool {
 		slices.ContainsFunc(f.folders, (*folder).hasTakenFile)
 }
 
-// depth returns how many path elements loc lies below the root of the search, judging by their
-// namePath.
+// depth returns how many path elements loc lies below the root of the search. It compares the field
+// namePath of the two locations.
 func (s *search) depth(loc location) int {
 	return strings.Count(strings.TrimPrefix(loc.namePath, strings.TrimSuffix(s.root.namePath, "/")), "/")
 }

@@ -14,8 +14,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A secondCapture is a capture that is not read, because it lies below a path argument that stands
-// for another capture. For example, `cp -r export prod` creates prod/export if prod already exists.
+// A secondCapture is a capture that is skipped because the user's path argument denotes another
+// capture, usually the one around it. For example, if prod already exists, `cp -r export prod`
+// creates prod/export. The argument prod then selects the old files in prod, and prod/export is a
+// secondCapture.
 type secondCapture struct {
 	loc      location
 	argument string // the path argument, as the user gave it
@@ -24,9 +26,10 @@ type secondCapture struct {
 	isUnreadable bool
 }
 
-// skipCapture appends second to only.secondCaptures, where only is the capture that the path
-// argument stands for. It fills in second.argument, and sets second.gap from the given relative
-// path and reason.
+// skipCapture records that a second capture is not read. It appends that capture to the
+// secondCaptures of the capture that is read, which is the first argument. It first sets
+// second.argument to the user's path argument, and second.gap to a gap with the given relative path
+// (name) and reason.
 func (s *search) skipCapture(only *candidate, second secondCapture, name, reason string) {
 	second.argument = s.root.displayPath
 	second.gap = documents.SkippedInput(text.Untrusted(name), reason)
@@ -48,9 +51,9 @@ func (u unreadablePath) looksLikeCapture() bool {
 var unsupportedArchivePattern = text.LazyRegexp(`(?i)\.(?:(?:tar|json)\.(?:xz|bz2|lz4)|txz|tbz2?|7z|rar)$`)
 
 // isExtractedFrom reports whether the first capture is an unpacked copy of the second. That is the
-// case if packed lies in an archive, and each of its JSON files also exists in extracted. Only the
-// beginning of each file is compared, because it contains the time of the capture or the version of
-// the document.
+// case if the second lies in an archive, and each of its JSON files also exists in the first. Only
+// the beginning of each file is compared, because it contains the time of the capture or the
+// version of the document.
 func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 	if packed.loc.isOnDisk() {
 		return false
@@ -66,7 +69,8 @@ func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 }
 
 // secondCaptureHint returns advice for a capture that contains other captures. It tells the user
-// which arguments select all captures, the inner capture if there is only one, or c alone.
+// how to check all captures, and how to check c alone. If there is only one inner capture, it also
+// says how to check that one. If the first inner capture is unreadable, the advice covers only c.
 // c.secondCaptures must not be empty.
 func (c CaptureRef) secondCaptureHint() string {
 	inner := c.secondCaptures[0]

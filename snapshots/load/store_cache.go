@@ -14,9 +14,9 @@ import (
 )
 
 // A StoreCache speeds up a caller that reads the captures of one search more than once. It caches
-// the stores that were decoded from data directories. Replaying a write-ahead log can take seconds,
-// whereas the result is small: it contains only metadata and no log records. A StoreCache is safe
-// for concurrent use.
+// the decoded content of the databases in nodes' data directories. Replaying a database's
+// write-ahead log can take seconds, whereas the result is small: it contains only metadata and no
+// log records. A StoreCache is safe for concurrent use.
 type StoreCache struct {
 	// MaxBytes limits the memory of all results. The cache does not keep a result that would exceed
 	// it, and evicts none. With 0, it keeps nothing.

@@ -8,8 +8,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A storeSummary describes the stores that a capture was extracted from, so that the extracted
-// documents can be analyzed without the stores. Extract writes it as JSON.
+// A storeSummary describes the stores (copies of databases and buckets) of a capture. Extract
+// writes it as JSON in place of the stores, so that the documents from them can still be analyzed.
 type storeSummary struct {
 	SchemaVersion int
 	Databases     []*stores.Store
@@ -26,8 +26,9 @@ func isStoreSummary(head []byte) bool {
 	return bytes.HasPrefix(head, []byte(storeSummaryPrefix)) || bytes.HasPrefix(head, []byte(outdatedSummaryPrefix))
 }
 
-// encodeStoreSummary returns the JSON summary of databases. It omits the history and truncates each
-// value to its codec byte.
+// encodeStoreSummary returns the storeSummary of the given databases as JSON. It omits
+// Store.History, which holds the superseded values. Of each other value, it keeps only the first
+// byte of the payload, which identifies the codec.
 func encodeStoreSummary(databases []*stores.Store) []byte {
 	summary := storeSummary{SchemaVersion: 2}
 	for _, store := range databases {

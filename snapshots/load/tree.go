@@ -17,8 +17,8 @@ import (
 
 // Limits on directory trees that may have nothing to do with Restate, in files and directories.
 const (
-	// maxUnrelatedEntries limits the size of each subdirectory of a capture, if the path argument does
-	// not end in "/...". See search.dropIfTooLarge.
+	// maxUnrelatedEntries limits the number of files and folders in and below each subdirectory of a
+	// capture. It applies only if the path argument does not end in "/...". See search.dropIfTooLarge.
 	maxUnrelatedEntries = 1000
 	// maxLinkedEntries limits the total number of entries that the search of one path argument lists
 	// through symbolic links.
@@ -178,7 +178,8 @@ func (f *folder) isNamed(names []string) bool {
 	return slices.Contains(names, name)
 }
 
-// isNamedLikePart reports whether the name of f makes it a part of a capture at its parent.
+// isNamedLikePart reports whether f has the name of a standard subdirectory of a capture, such as
+// metadata or logs. If the parent of f is a capture, f is a part of it.
 func (f *folder) isNamedLikePart() bool { return f.isNamed(exportDirs) || f.isNamed(definingDirs) }
 
 // subfolders returns the folders directly in dir whose names are among the given names.
