@@ -31,8 +31,8 @@ const (
 	// RejectsOldProtocols means that new invocations of a deployment with an older service protocol
 	// than V5 fail.
 	RejectsOldProtocols
-	// NodeTables means that the SQL tables "loglet_workers" and "config" exist, to which each node
-	// contributes its own rows.
+	// NodeTables means that the SQL tables "loglet_workers" and "config" exist. Each node contributes
+	// its own rows to these tables.
 	NodeTables
 	// FeatureFlags means that the nodes configuration and the status of a partition each contain a
 	// list of features.
@@ -45,8 +45,8 @@ const (
 	ConvertsLegacySchema
 	// LeadershipPolicy means that the leader election of a partition can be frozen or pinned.
 	LeadershipPolicy
-	// ReadsProveLeader means that a response to a read request through the ingress proves that the
-	// partition has a working leader.
+	// ReadsProveLeader means that a partition needs a working leader to respond to a read request
+	// through the ingress. A response therefore proves that there is such a leader.
 	ReadsProveLeader
 	// LastReplicaLeads means that the last replica of a replica set is the preferred leader,
 	// instead of the first.
@@ -54,8 +54,8 @@ const (
 	// PrefersIPv6 means that a node without a configured address advertises the address of its IPv6
 	// route.
 	PrefersIPv6
-	// SortedReplicasInLog means that the server log lists replicas by id, and so does not show the
-	// preferred leader.
+	// SortedReplicasInLog means that a server's log messages list the replicas of a partition sorted
+	// by id, so that their order does not reveal the preferred leader.
 	SortedReplicasInLog
 	// LeadershipCommand means that the command `restatectl partitions leader` is named `partitions
 	// leadership`.

@@ -198,9 +198,9 @@ func (timestamp HLC) Time() (time.Time, bool) {
 }
 
 // Fingerprint is a number that distinguishes clusters of the same name. 0 means that the cluster
-// has none. Restate generates a fingerprint since 1.5, and gives an older cluster one when a node
-// joins. The metadata stores it as a number, while server logs and error messages print it as text
-// (see String).
+// has none. Restate 1.5 and later generate a fingerprint. A cluster that was created earlier gets
+// one when a node joins. The metadata stores it as a number, while server logs and error messages
+// print it as text (see String).
 type Fingerprint uint64
 
 // String returns the text form: the number with its bytes reversed, as 11 digits in base 62.

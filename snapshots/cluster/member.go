@@ -12,29 +12,29 @@ type Member struct {
 	Location Location
 }
 
-// A Defect is a reason why a registered member may be unable to serve its copies of the records,
-// other than its storage state. LacksRole and StateNotShown are read from the nodes configuration.
-// Package durability derives the other values for each segment, from the SQL tables and the data
-// directories of the log servers.
+// A Defect is a reason, apart from the storage state, why a registered member may be unable to
+// serve its copies of the records. LacksRole and StateNotShown are read from the nodes
+// configuration. Package durability derives the other values for each segment, from the SQL tables
+// and the data directories of the log servers.
 type Defect uint8
 
 // The values of Defect. The zero value means that the input shows none.
 const (
 	// LacksRole means that the node does not have the log-server role.
 	LacksRole Defect = iota + 1
-	// StateNotShown means that the SQL table nodes has no storage state for the node. It may have
-	// dropped the log-server role, or never have had it.
+	// StateNotShown means that the SQL table "nodes" shows no storage state for the node. The node may
+	// have dropped the log-server role, or may never have had it.
 	StateNotShown
 	// EmptiedDisk means that the log store was emptied, or restored from an older copy.
 	EmptiedDisk
-	// ForeignDisk means that the node's log store belongs to another cluster, or to another history of
-	// this cluster.
+	// ForeignDisk means that the database in which the log server keeps its records was written by
+	// another cluster, or by this cluster in a history that differs from the captured one.
 	ForeignDisk
-	// NoRecords means that the node has no record of any older segment. It lost its disk, is another
-	// server under the same id, or was down while the records were written.
+	// NoRecords means that the node stores none of the records of the older segments. It lost its
+	// disk, is another server under the same id, or was down while the records were written.
 	NoRecords
-	// ShortTail means that the node lacks the last records of a sealed segment, and that too few of
-	// the other members have those records.
+	// ShortTail means that the node lacks the last records of a sealed segment. In addition, too few
+	// of the other members have those records.
 	ShortTail
 )
 
@@ -57,10 +57,10 @@ const (
 // reason that reports print after the member's id, such as "removed" or "lost its disk". It is
 // empty for a read-write member without a defect.
 //
-// A provisioning node without the log-server role counts as having lost its copies. Restate chooses
-// only log servers for a nodeset, and a node that loses the role keeps its storage state (1.2 to
-// 1.8). So such a node cannot be the original member: it took over the id of a log server that was
-// erased from the nodes configuration.
+// A provisioning node without the log-server role counts as having lost its copies, because it
+// cannot be the original member. Restate chooses only log servers for a nodeset, and a node that
+// loses the role keeps its storage state (Restate 1.2 to 1.8). The node must have taken over the id
+// of a log server that was erased from the nodes configuration.
 func (member Member) Holding() (_ Holding, mark string) {
 	if member.Class == Undetermined {
 		return MayHoldCopies, member.Class.String()
@@ -136,8 +136,8 @@ func (member Member) CanRespond() bool {
 	return member.Class == Registered && member.State.CanRespond()
 }
 
-// Label returns a short description of the member for display. That is the mark that Holding
-// returns, such as "lost its disk", or else the member's class, "registered".
+// Label returns a short description of the member for display. It is the second result of Holding,
+// such as "lost its disk", or "registered" if that result is empty.
 func (member Member) Label() string {
 	if _, mark := member.Holding(); mark != "" {
 		return mark

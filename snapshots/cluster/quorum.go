@@ -57,9 +57,9 @@ type Checker struct {
 // nodeset, which consists of the members that are neither Removed nor disabled.
 //
 // An Unknown member counts as a provisioning node without a location, regardless of its other
-// fields. An Undetermined member is used as given. An Unlisted member is left out, which is exact
-// for write quorums and the best case for f-majorities. If a node is listed twice, its first entry
-// counts.
+// fields. An Undetermined member is used as given. An Unlisted member, which may be either Removed
+// or Unknown, is left out as if it were Removed. That makes no difference for write quorums, and is
+// the optimistic assumption for f-majorities. If a node is listed twice, its first entry counts.
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members)}
 	checker.effective = slices.DeleteFunc(checker.effective, Member.isDropped)
@@ -138,8 +138,8 @@ func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 func (checker *Checker) Effective() []Member { return checker.effective }
 
 // WriteQuorum reports whether a set of members is a write quorum: whether it spans as many nodes,
-// zones and regions as the replication property requires. The set consists of the effective members
-// for which the predicate "in" returns true.
+// zones and regions as the replication property requires. The set consists of the members for which
+// the predicate "in" returns true, among those that count in quorums (see NewChecker).
 //
 // WriteQuorum ignores storage states, so the predicate must select only members that were or could
 // be written to. The result is false for an empty replication property.
@@ -163,14 +163,15 @@ func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 
 // FMajority checks whether a set of members is an f-majority. The set consists of the effective
 // members for which the predicate "in" returns true. It is an f-majority if, at some scope that the
-// replication property constrains, it contains so many complete failure domains that the remaining
-// domains cannot satisfy the property. For example, with three members and {node: 2}, any two
-// members are an f-majority.
+// replication property constrains, it contains so many complete failure domains (nodes, zones or
+// regions with all their members) that the remaining domains cannot satisfy the property. For
+// example, with three members and {node: 2}, any two members are an f-majority.
 //
-// As in Restate, a set can fail in two cases although the other members contain no write quorum.
-// First, even if the whole effective nodeset is not a write quorum, the set must contain at least
-// one complete domain. Second, a zone or region never counts as complete if some, but not all, of
-// its members lost data. No set passes for an empty replication property.
+// As in Restate, there are two cases in which a set is not an f-majority although the other members
+// cannot form a write quorum. First, a set without any complete domain is rejected, even if the
+// whole effective nodeset is not a write quorum. Second, a zone or region never counts as complete
+// if some, but not all, of its members lost data. If the replication property is empty, no set is
+// an f-majority.
 func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 	if checker.replication == (Replication{}) {
 		return NoFMajority

@@ -12,8 +12,8 @@ type ReleaseRange struct {
 	oldest, newest Release
 }
 
-// Exactly returns the range that contains only release. For an unknown release, it returns the
-// range that contains every release.
+// Exactly returns the range that contains only the given release. For an unknown release, it
+// returns the range that contains every release.
 func Exactly(release Release) ReleaseRange {
 	if release.IsZero() {
 		return ReleaseRange{}

@@ -33,15 +33,16 @@ type Selection struct {
 func (selection Selection) Possible() bool { return selection.Size > 0 }
 
 // SelectNodeset predicts whether Restate can select a nodeset for a new segment, and how large that
-// nodeset is. The candidates must be the log servers in the state StorageReadWrite (Restate 1.2 to
-// 1.7 ignores roles). SelectNodeset does not check their classes and states. target is the
-// configured nodeset size, or 0 for automatic.
+// nodeset is. The candidates must be the nodes in the state StorageReadWrite, whatever their roles,
+// which Restate 1.2 to 1.7 ignores. The caller must ensure that, because SelectNodeset checks
+// neither Member.Class nor Member.State. target is the configured nodeset size, or 0 for automatic.
 //
 // As in Restate, every candidate needs a location label at the largest scope that the replication
-// property constrains. From each domain at that scope, the nodeset takes enough nodes for the most
-// copies of a record that may be placed in that domain. For example, with {node: 3, zone: 2}, it
-// takes at least two nodes from each zone that has as many. Restate does not spread the nodes over
-// the zones of a region: see Selection.MayBeRejected.
+// property constrains. If that scope is zone or region, the nodeset takes enough nodes from each
+// zone or region for all the copies of a record that may be placed there. For example, two copies
+// may lie in one zone with {node: 3, zone: 2}. So the nodeset takes at least two nodes from each
+// zone that has two or more. Restate does not spread the nodes over the zones of a region: see
+// Selection.MayBeRejected.
 //
 // Source: DomainAwareNodeSetSelector in crates/types/src/replication/nodeset_selector.rs of Restate
 // 1.5.6. Selection.Pick and nodesetSize follow the same file.
@@ -111,9 +112,9 @@ func (selection Selection) fewestZones() (zones int) {
 	return zones
 }
 
-// worstCasePicks models the order in which Restate picks the nodes of one region in the worst case,
-// in which it uses up the largest zones first. Element i of the result is true if pick i adds a new
-// zone to the nodeset.
+// worstCasePicks models how Restate picks the nodes of one region in the worst case. In that case,
+// it picks the nodes without a zone first, and then uses up one zone after another, beginning with
+// the largest. Element i of the result is true if pick i adds a new zone to the nodeset.
 func worstCasePicks(region []Member) []bool {
 	byZone := DomainsAt(ZoneScope, region)
 	slices.SortFunc(byZone, func(a, b []Member) int { return len(b) - len(a) })
@@ -136,8 +137,9 @@ func (selection Selection) Nodeset() []Member {
 // The result is sorted by node id, and is nil if the selection fails. Like Restate, Pick works in
 // rounds, and takes one node from every domain in each round.
 //
-// The slice ranked must contain candidates of the selection, without duplicates, and may omit those
-// that would not be picked. Pick reorders that slice, and the result is a prefix of it.
+// The argument lists candidates of the selection, the most preferred first, without duplicates. It
+// may omit those that would not be picked. Pick reorders that slice, and the result is a prefix of
+// it.
 func (selection Selection) Pick(ranked []Member) (chosen []Member) {
 	domainOf := func(member Member) Location { // at NodeScope, all members share the zero Location
 		domain, _ := member.Location.Domain(selection.largestScope)
@@ -269,18 +271,20 @@ func (replication Replication) impliedFactors() Replication {
 	return Replication{Node: max(replication.Node, zone), Zone: zone, Region: region}
 }
 
-// LowerForLogs suggests a log replication for a cluster that has too few log servers for its
-// configured one. It returns the closest property that the given servers can satisfy, and false if
-// there is none.
+// LowerForLogs suggests a replication property for the logs of a cluster that has too few log
+// servers for the configured property. It returns the closest property that the given servers can
+// satisfy, and false if there is none.
 //
-// Factors that the servers can satisfy are kept. The others are lowered so far that the loss of one
-// domain is tolerated, for example to two for three zones, or to three for five nodes. They stay at
-// least two unless there is only one domain.
+// Factors that the servers can satisfy are kept. The others are lowered far enough that the cluster
+// tolerates the loss of one domain (a node, zone or region). For example, with three zones the zone
+// factor becomes two, and with five nodes the node factor becomes three. No factor is lowered below
+// two unless there is only one domain.
 //
 // If the configured property counts only nodes and asks for more copies than there are servers, the
-// result also constrains zones, so that the fewer copies do not all lie in one zone. That requires
-// that every server has a zone, and that there are several zones. Finally, the zone factor is
-// lowered until Restate never rejects a nodeset that it selects (see Selection.MayBeRejected).
+// result also constrains zones, because a smaller number of copies could otherwise all lie in one
+// zone. That requires that every server has a zone, and that there are several zones. Finally, the
+// zone factor is lowered until Restate never rejects a nodeset that it selects (see
+// Selection.MayBeRejected).
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, servers, MaxRecommendedCopies)
 	for SelectNodeset(servers, lowered, 0).MayBeRejected {
@@ -291,9 +295,10 @@ func LowerForLogs(replication Replication, servers []Member) (Replication, bool)
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
 
-// LowerForPartitions returns the closest partition replication that the given workers can satisfy,
-// and false if there is none. It works like LowerForLogs, but lowers an unsatisfiable factor to at
-// most two, the most that Restate recommends.
+// LowerForPartitions returns the replication property for partitions that is closest to the given
+// one and that the given workers can satisfy, and false if there is none. It works like
+// LowerForLogs, but lowers an unsatisfiable factor to at most two, the most that Restate
+// recommends.
 func LowerForPartitions(replication Replication, workers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, workers, maxPartitionCopies)
 	return lowered, SelectReplicas(workers, lowered).Possible()
@@ -306,8 +311,8 @@ func MaxRecommendedCopies(available int) int { return max(min(available, 2), (av
 func maxPartitionCopies(have int) int { return min(have, 2) }
 
 // lowerReplication returns a replication property in which each factor that the given members
-// cannot satisfy is lowered. If they span only n domains at a scope, the new factor is
-// maxFactor(n).
+// cannot satisfy is lowered. If the members span only n nodes, zones or regions, and the factor for
+// that scope is higher, the new factor is maxFactor(n).
 func lowerReplication(replication Replication, members []Member, maxFactor func(have int) int) (lowered Replication) {
 	nodes := len(members)
 	zones, regions := len(DomainsAt(ZoneScope, members)), len(DomainsAt(RegionScope, members))

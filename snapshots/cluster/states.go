@@ -124,14 +124,15 @@ func (state StorageState) traits() *storageTraits {
 func (state StorageState) Known() bool { return state.traits().stage != 0 }
 
 // IsProvisioning reports whether the log server has never started, or may start with an empty disk.
-// Nodes without the log-server role have such a state too.
+// It is also true for a node that has never had the log-server role.
 func (state StorageState) IsProvisioning() bool { return state.traits().stage == stageProvisioning }
 
 // IsActive reports whether Restate may select the log server for new nodesets, as in the state
 // read-write. It returns false for an unrecognized state.
 func (state StorageState) IsActive() bool { return state.traits().stage == stageActive }
 
-// IsDraining reports whether the log server serves its records, but is selected for no new nodeset.
+// IsDraining reports whether the log server still serves its records, but is no longer selected for
+// new nodesets, as in the state read-only.
 func (state StorageState) IsDraining() bool { return state.traits().stage == stageDraining }
 
 // AwaitsRepair reports whether the log server lost its data, and refuses to start until the
@@ -148,13 +149,14 @@ func (state StorageState) IsOutOfService() bool { return state.AwaitsRepair() ||
 // HasLostData reports whether the log server had records and no longer has them.
 func (state StorageState) HasLostData() bool { return state.traits().lostData }
 
-// HoldsNoData reports whether the log server was retired deliberately and not after a loss of data,
-// as in the state disabled. Restate assumes that such a node stores no records, and leaves it out
+// HoldsNoData reports whether the log server was retired without having lost data, which is the
+// case in the state disabled. Restate assumes that such a node stores no records, and leaves it out
 // of quorums.
 func (state StorageState) HoldsNoData() bool { return state.IsRetired() && !state.HasLostData() }
 
-// isAuthoritative reports whether the absence of a record from a node in this state proves that it
-// was never written there. Restate's own checker also treats retired nodes as authoritative.
+// isAuthoritative reports whether a node in this state is trusted when it lacks a record, so that
+// the record is taken never to have been written there. It is false only in the state data-loss. As
+// in Restate's own checker, it is true for the retired states, gone and disabled.
 func (state StorageState) isAuthoritative() bool { return !state.AwaitsRepair() }
 
 // AcceptsWrites reports whether a log server in this state accepts new records for a nodeset that
@@ -177,8 +179,8 @@ func (state StorageState) CanRespond() bool {
 // WorkerState is the state of a node's worker role. Unrecognized values are preserved.
 type WorkerState string
 
-// The worker states of Restate 1.4 and later. Where the field is missing, Restate reads
-// WorkerProvisioning.
+// The worker states of Restate 1.4 and later. If a node's entry has no worker state, Restate
+// assumes WorkerProvisioning.
 const (
 	WorkerProvisioning WorkerState = "provisioning"
 	WorkerActive       WorkerState = "active"
@@ -206,8 +208,8 @@ func statesByStage[State ~string](table map[State]stage) []State {
 // Known reports whether the state is one of WorkerStates.
 func (state WorkerState) Known() bool { return workerTable[state] != 0 }
 
-// IsProvisioning reports whether the worker has never started. Nodes without the worker role, and
-// all nodes up to Restate 1.3, have such a state too.
+// IsProvisioning reports whether the worker has never started. It is also true for a node that has
+// never had the worker role, and for every node up to Restate 1.3.
 func (state WorkerState) IsProvisioning() bool { return workerTable[state] == stageProvisioning }
 
 // IsActive reports whether Restate may assign new replicas to the worker. It returns false for an
@@ -223,8 +225,8 @@ func (state WorkerState) IsLeaving() bool { return workerTable[state] >= stageDr
 // MetadataServerState is the state of a node's metadata server. Unrecognized values are preserved.
 type MetadataServerState string
 
-// The metadata server states of Restate 1.2 and later. Where the field is missing, Restate 1.2 to
-// 1.4 reads MetadataMember, 1.5 and later MetadataProvisioning.
+// The metadata server states of Restate 1.2 and later. If a node's entry has no such state, Restate
+// 1.2 to 1.4 assume MetadataMember, and later releases assume MetadataProvisioning.
 const (
 	MetadataProvisioning MetadataServerState = "provisioning" // since Restate 1.4
 	MetadataStandby      MetadataServerState = "standby"
@@ -262,8 +264,9 @@ const (
 // with Restate 1.8.1.
 const Candidate ProcessorMode = "candidate"
 
-// IsBecomingLeader reports whether the processor has won its election, and prepares its store
-// before it leads. Restate 1.7 spells the mode without an underscore.
+// IsBecomingLeader reports whether the processor has won its election, and is preparing its
+// partition store (the partition's local database) before it leads. Restate 1.7 spells the mode
+// without an underscore.
 func (mode ProcessorMode) IsBecomingLeader() bool {
 	return mode == "becoming_leader" || mode == "becomingleader"
 }
