@@ -61,9 +61,9 @@ func (d *Document) Text() ([]byte, error) {
 	return raw, err
 }
 
-// FindDifferent returns those of others whose content differs from d. It ignores formatting and the
-// order of top-level arrays, because Restate prints nodes and logs in random order. An incomplete
-// or unreadable document always differs.
+// FindDifferent compares each of the given documents with d, and returns the ones whose content
+// differs. It ignores formatting and the order of top-level arrays, because Restate prints nodes
+// and logs in random order. An incomplete or unreadable document always differs.
 func (d *Document) FindDifferent(others ...*Document) []*Document {
 	want, err := d.contentHashes()
 	if err != nil || !d.Complete {

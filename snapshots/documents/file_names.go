@@ -12,8 +12,8 @@ import (
 // metadata is the key.
 func KeyFromFileName(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
 
-// IsDocumentFileName reports whether a file is named after one of ExpectedKinds or the cluster
-// marker.
+// IsDocumentFileName reports whether a file is named after a metadata document of one of the
+// ExpectedKinds, as nodes_config.json is, or has the name MarkerFile.
 func IsDocumentFileName(name string) bool {
 	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
 }
@@ -72,7 +72,8 @@ func GapForFile(name, reason string) Gap {
 	return Gap{Key: string(kind), Kind: kind, Source: text.Untrusted(name), Reason: reason}
 }
 
-// The names under which the capture script saves the output of requests that are not tables.
+// The file names under which the script of `restate-lint capture` saves output other than SQL
+// tables. LivenessProbePrefix is only the beginning of a name.
 const (
 	StatusFile          = "status.txt"
 	MetadataServersFile = "metadata-servers.txt"

@@ -21,8 +21,8 @@ const (
 	EpochMetadata  Kind = "pp_epoch_N"
 	SchemaRegistry Kind = "schema_registry"
 	SchedulingPlan Kind = "scheduling_plan" // written only by Restate 1.1; may remain in old stores
-	// RuleBook occurs only in copied stores, because restatectl cannot print it (Restate 1.7). Its
-	// content is not checked.
+	// RuleBook is the metadata document rule_book. It occurs only in a copy of the metadata store,
+	// because restatectl cannot print it (Restate 1.7). Its content is not checked.
 	RuleBook Kind = "rule_book"
 )
 
@@ -30,8 +30,8 @@ const (
 const (
 	// ClusterMarker is the file .cluster-marker in the data directory of a node.
 	ClusterMarker Kind = "cluster_marker"
-	// SnapshotRepository is a latest.json, a metadata.json or a listing from the partition snapshot
-	// repository.
+	// SnapshotRepository is a file that describes the repository of partition snapshots: a
+	// latest.json, a metadata.json, or a listing of the repository's objects.
 	SnapshotRepository Kind = "snapshot_repository"
 	// LogStore is the loglet state read from a copy of a log server's disk.
 	LogStore Kind = "log_store"
@@ -65,10 +65,11 @@ const StatusOutput Kind = "status"
 // The kinds of the observations that `restate-lint capture` makes of the partitions at work. Their
 // rows look like query results, but mirror no table. Both are optional.
 const (
-	// ProgressSample holds the applied LSNs of the leaders, or the tails of the loglets, at one
-	// time.
+	// ProgressSample is a measurement of progress at one moment: the last LSN that each partition
+	// leader has applied, or the tail (the end of the records) of each loglet.
 	ProgressSample Kind = "progress_sample"
-	// IngressReads holds the results of reading from each partition through each ingress.
+	// IngressReads holds the results of read requests that were sent to each partition through each
+	// node's ingress (its HTTP endpoint for clients).
 	IngressReads Kind = "ingress_reads"
 )
 

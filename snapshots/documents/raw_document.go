@@ -46,8 +46,9 @@ func (d *RawDocument) HasNodesAndLogs() bool {
 	return d.HasAnyField("nodes", string(NodesConfig)) && d.HasAnyField("logs", string(BifrostConfig))
 }
 
-// A ListReader may consume the scanner's next array, which is the value of the field name. If it
-// returns done == false, it must not have consumed anything.
+// A ListReader is called for each field whose value is an array, with the name of the field and a
+// scanner that is positioned at the array. It either consumes the array and returns done == true,
+// or consumes nothing and returns done == false.
 type ListReader func(scanner *text.Scanner, name string) (done bool, err error)
 
 // Read resets d and fills it from the scanner's next object. It calls readList for each array
@@ -89,9 +90,9 @@ func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error 
 	return err
 }
 
-// ReadObject reads the next object into o and adds its field names to seen. Each field is parsed
-// separately, so that a damaged field does not hide the others. Arrays that readList consumes are
-// not added to o.
+// ReadObject reads the scanner's next object into o. It adds the field names to the set seen, in
+// order to detect duplicate keys. Each field is parsed separately, so that a damaged field does not
+// hide the others. Arrays that readList consumes are not added to o.
 func (d *RawDocument) ReadObject(
 	scanner *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader,
 ) error {
@@ -161,7 +162,8 @@ func (d *RawDocument) addGap(gap Gap) {
 	}
 }
 
-// ReportMissing records a gap for a missing part, unless ReadErr already explains its absence.
+// ReportMissing records a gap which states that the document lacks the given part, such as "list of
+// nodes". It does nothing if d.ReadErr is set, because that error explains the absence.
 func (d *RawDocument) ReportMissing(part string) {
 	if d.ReadErr == nil {
 		d.AddGap("no " + part)
@@ -180,8 +182,8 @@ func (d *RawDocument) HasAnyField(names ...string) bool {
 }
 
 // Required returns the top-level field with the given name. label is its name in messages. Decoding
-// the result records an anomaly if the field is null, or if it is missing from a document that is
-// complete so far.
+// the result records an anomaly if the field is null. A missing field is an anomaly too, if
+// d.Complete is true at the time of the call.
 func (d *RawDocument) Required(name, label string) text.Value {
 	return d.Fields.NotNull(name, label, d.Complete, nil)
 }

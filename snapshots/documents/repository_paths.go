@@ -8,8 +8,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A RepositoryPath is the parsed path of a file in a repository. The file's content may contradict
-// its path.
+// A RepositoryPath is the parsed path of a file in a repository of partition snapshots. The file's
+// content may contradict its path.
 type RepositoryPath struct {
 	// Root is the repository's path prefix. Folder is the snapshot's folder, or "" for latest.json.
 	Root, Folder string

@@ -21,8 +21,8 @@ var reportKeys = [][]string{
 
 // IsOwnOutput reports whether content was written by restate-lint: a golden file, or a report in
 // JSON, NDJSON or SARIF. Such files may be stored next to a capture, and could be mistaken for
-// documents because they contain keys such as "nodes". content may be just the start of the file,
-// unless another program has reordered its keys.
+// documents because they contain keys such as "nodes". The start of the file usually suffices as
+// content. The whole file is needed if another program has reordered its keys.
 func IsOwnOutput(content []byte) bool {
 	content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte(text.ByteOrderMark)))
 	has := func(key string) bool { return gjson.GetBytes(content, key).Exists() }
