@@ -21,8 +21,9 @@ type Name struct {
 	HasZone bool
 }
 
-// datePattern matches a date, with an optional time of day and time zone. An offset can follow the
-// hour, the minute or the second. After the hour, it needs a colon.
+// datePattern matches a date, with an optional time of day and time zone. A UTC offset can follow
+// the hour, the minute or the second. An offset that directly follows the hour must contain a
+// colon, as in "+02:00".
 var datePattern = regexp.MustCompile(
 	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
 		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:` + offsetWithColon + `|` +
@@ -32,15 +33,17 @@ var datePattern = regexp.MustCompile(
 
 const (
 	offsetWithColon = `(?P<zone>[-+][01]\d:(?:00|30|45))`
-	// offsetWithoutColon must not match a commit hash or a build number, as in "-0341e7c" and "-1207".
-	// So it matches only a whole word and, after a minus sign, only the offset of an inhabited zone.
-	// The group "rest" is the character after that word, which is not a part of the date.
+	// offsetWithoutColon matches a UTC offset such as "+0200". It must not match a commit hash or a
+	// build number, as in "-0341e7c" and "-1207". So no letter or digit may follow the offset, and a
+	// negative offset must be that of an inhabited time zone. The group "rest" captures the character
+	// after the offset, which is not a part of the date.
 	offsetWithoutColon = `(?P<zone>\+(?:0\d|1[0-4])(?:00|30|45)|-(?:0\d|1[01])00|-0[239]30)(?P<rest>[^[:alnum:]]|$)`
 )
 
-// Parse returns the series and the time of a capture name. A time without a zone is in UTC. Of
-// several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false if name
-// has no date.
+// Parse splits the name of a capture into its time and its series, which identifies the recurring
+// job that took the capture (see Name.Series). A time without a zone is in UTC. If the name
+// contains several dates, as "2026-12-01/dump-20261201T120000Z" does, the last one counts. ok is
+// false if the name contains no date.
 func Parse(name string) (parsed Name, ok bool) {
 	matches := datePattern.FindAllStringSubmatchIndex(withoutHashes(name), -1)
 	if matches == nil {

@@ -6,7 +6,8 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// SortSeries sorts the captures of each series by the time in their names. That order differs from
+// SortSeries sorts the captures of each series by the time in their names. A series consists of the
+// captures whose names differ only in their dates (see Name.Series). The order by time differs from
 // the alphabetical one if the names use several time zones or date formats. Captures change places
 // only with others of the same series, and captures without a date do not move.
 func SortSeries[T any](captures []T, nameOf func(T) string) {
