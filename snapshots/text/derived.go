@@ -16,16 +16,17 @@ type derivation struct {
 	offset int64
 }
 
-// Masked returns a source with the given content, which is that of s with some bytes replaced. Its
-// positions resolve to the lines of s.
+// Masked returns a source that reads the given content, which must be a copy of the content of s in
+// which some bytes were overwritten. Positions in the new source resolve to the lines of s.
 func (s *Source) Masked(content []byte) *Source {
 	masked := FromBytes(string(s.Name), content)
 	masked.derived = &derivation{parent: s}
 	return masked
 }
 
-// Unquoted returns a source with the decoded content of quoted, a valid JSON string at the given
-// byte offset of s. Its positions resolve to lines and columns of s.
+// Unquoted decodes a JSON string that occurs in s, and returns a source that reads the decoded
+// text. quoted is that string, which must be valid, and offset is its byte offset in s. Positions
+// in the new source resolve to lines and columns of s.
 func (s *Source) Unquoted(quoted string, offset int64) *Source {
 	unquoted := FromBytes(string(s.Name), append([]byte{}, gjson.Parse(quoted).Str...))
 	unquoted.derived = &derivation{parent: s, quoted: quoted, offset: offset}

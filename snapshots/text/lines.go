@@ -31,8 +31,9 @@ const (
 )
 
 // Lines resolves positions to lines and columns in one pass over the source, and returns one Line
-// per position, in the same order. A position beyond the end yields the zero Line. If HasSecrets is
-// set, the lines have no Text. The lines of a derived source are those of its Original.
+// per position, in the same order. A position beyond the end yields the zero Line. If s.HasSecrets
+// is set, the lines have no Text. If s was created by Masked or Unquoted, the lines are those of
+// s.Original().
 func (s *Source) Lines(positions []Position) ([]Line, error) {
 	lines, err := s.ownLines(positions)
 	if err != nil || s.derived == nil {
@@ -90,7 +91,8 @@ type lineStart struct {
 	offset int64
 }
 
-// after returns the line that is reached after text, which begins in line l at the source offset.
+// after returns the line in which the given text ends. The text must begin in line l, at the given
+// byte offset of the source.
 func (l lineStart) after(text []byte, offset int64) lineStart {
 	if end := bytes.LastIndexByte(text, '\n'); end >= 0 {
 		l.offset = offset + int64(end) + 1
@@ -99,8 +101,8 @@ func (l lineStart) after(text []byte, offset int64) lineStart {
 	return l
 }
 
-// skipTo advances scanner, which is in the given line, to offset or to the end of the source. It
-// returns the line that the scanner is in then.
+// skipTo advances the scanner to the given offset, or to the end of the source if that comes first.
+// It takes the line in which the scanner starts, and returns the line in which it stops.
 func skipTo(scanner *Scanner, offset int64, line lineStart) lineStart {
 	for scanner.Offset() < offset {
 		ahead := scanner.Lookahead(1)
@@ -114,7 +116,8 @@ func skipTo(scanner *Scanner, offset int64, line lineStart) lineStart {
 	return line
 }
 
-// setExcerpt sets Text and StartColumn from text, in which the position is at index.
+// setExcerpt sets l.Text and l.StartColumn to an excerpt of the line around l.Pos. text is a part
+// of the source, and index is the index of l.Pos within it.
 func (l *Line) setExcerpt(text []byte, index int) {
 	first := max(index-lineContext, 0, index-int(l.Pos.Column)+1)
 	last := min(index+lineContext, len(text))

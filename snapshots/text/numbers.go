@@ -60,9 +60,10 @@ func ParseUint(result gjson.Result) (n uint64, rounded, ok bool) {
 	return uint64(f), true, true
 }
 
-// LooksRounded reports whether n exceeds 2^53 and equals a 64-bit float, printed in full or in its
-// shortest form. A single number does so by chance about once in 1,000, but not all numbers of a
-// document.
+// LooksRounded reports whether n may have been rounded by a tool that stores numbers as 64-bit
+// floats. That is the case if n exceeds 2^53 and equals such a float, printed in full or in its
+// shortest form. About one in 1,000 exact numbers looks rounded by chance, so the result is strong
+// evidence only if it holds for all large numbers of a document.
 func LooksRounded(n uint64) bool {
 	if n <= 1<<53 {
 		return false
@@ -72,8 +73,8 @@ func LooksRounded(n uint64) bool {
 	return isExactFloat || strconv.FormatFloat(f, 'f', -1, 64) == strconv.FormatUint(n, 10)
 }
 
-// ReportRounded records a RoundedNumber anomaly for each of the numbers above 2^53, provided that
-// all of those look rounded.
+// ReportRounded examines the given numbers that exceed 2^53. If all of them look rounded (see
+// LooksRounded), it records a RoundedNumber anomaly for each. Otherwise it records nothing.
 func ReportRounded(numbers ...Value) {
 	var large []Value
 	for _, v := range numbers {

@@ -160,7 +160,8 @@ func (s *Scanner) Lookahead(n int) []byte {
 // just returned.
 func (s *Scanner) Advance(n int) { s.pos += n }
 
-// AdvanceJSON is like Advance for n bytes of JSON, of which spaces are white space between tokens.
+// AdvanceJSON consumes n bytes of JSON, as Advance does. The argument spaces says how many of these
+// bytes are white space between tokens, which CompactOffset does not count.
 func (s *Scanner) AdvanceJSON(n, spaces int) {
 	s.pos += n
 	s.spaces += int64(spaces)
@@ -237,9 +238,10 @@ func (s *Scanner) EachField(read func(name string, offset int64) error) error {
 	})
 }
 
-// EachElement calls read for each element of the next array (if opener is '[') or each field of the
-// next object ('{'). read must consume the element. A value of another type is skipped. It returns
-// ErrTooMany after limit elements.
+// EachElement calls the function read for each element of the next array (if opener is '[') or each
+// field of the next object ('{'). That function must consume the element. If the next value does
+// not begin with opener, EachElement skips it. It returns ErrTooMany if there are more than limit
+// elements.
 func (s *Scanner) EachElement(opener byte, limit int, read func(n int) error) error {
 	if c, _ := s.Peek(); c != opener {
 		return s.Skip()
@@ -317,9 +319,9 @@ func scanStringRest(text []byte, escaped bool) (length int, escapes, closed bool
 	return len(text), escaped, false
 }
 
-// scanValue finds the end of the next JSON value and returns its distance from pos. With keep, the
-// whole value stays in buf, starting at pos. Without keep, pos may advance into the value as the
-// buffer is refilled.
+// scanValue finds the end of the next JSON value, and returns its distance from s.pos in bytes. If
+// keep is true, the whole value stays in s.buf, starting at s.pos. Otherwise s.pos may advance into
+// the value as the buffer is refilled.
 func (s *Scanner) scanValue(keep bool) (length int, err error) {
 	s.Peek()
 	var closers [maxDepth]byte

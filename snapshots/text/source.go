@@ -39,7 +39,8 @@ func FromBytes(name string, content []byte) *Source {
 }
 
 // IsFile reports whether the source is a file, or was extracted from the text of a file. It is
-// false for a value that was decoded from a copy of a store, whose positions an editor cannot open.
+// false for a value that was decoded from a copy of a database or bucket. An editor cannot show a
+// position in such a value.
 func (s *Source) IsFile() bool { return s.Original().fsys != nil }
 
 // Open returns a reader of the source that starts at the given byte offset. The caller must close

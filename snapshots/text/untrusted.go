@@ -24,7 +24,8 @@ const (
 	maxQuotedLength = 120
 )
 
-// String returns a plain word unchanged, and any other string as Quoted does.
+// String returns u unchanged if it is a plain word, such as an ordinary name, address or path.
+// Otherwise it returns u.Quoted().
 func (u Untrusted) String() string {
 	isCICommand := strings.HasPrefix(string(u), "::") || strings.Contains(string(u), "##[")
 	if len(u) > maxStringLength || isCICommand {

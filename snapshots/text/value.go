@@ -17,8 +17,9 @@ import (
 var ErrNotJSON = errors.New("not valid JSON")
 
 // A Value is a JSON value with its source position and a name for messages. Its decoding methods
-// append anomalies to the list that was passed to Parse. The embedded Index is a byte offset from
-// the start of the source.
+// append an Anomaly, for each value that Restate would not have written, to the list that was
+// passed to Parse. The field Index of the embedded gjson.Result is a byte offset from the start of
+// the source.
 type Value struct {
 	gjson.Result
 
@@ -30,9 +31,10 @@ type Value struct {
 	row                         *Row // the enclosing table row; nil in a document
 }
 
-// Parse validates raw, which starts at offset in source, and returns it as a Value with the given
-// JSON pointer and name. Invalid UTF-8 and raw control characters in strings are tolerated and
-// appended to anomalies. Any other syntax error yields ErrNotJSON.
+// Parse validates the JSON in raw, and returns it as a Value. offset is the byte offset of that
+// JSON in the source, pointer is its JSON pointer, and label is its name in messages. Invalid UTF-8
+// and unescaped control characters in strings are tolerated, and recorded in *anomalies. Any other
+// syntax error yields ErrNotJSON.
 func Parse(raw []byte, source *Source, offset int64, pointer, label string, anomalies *[]Anomaly) (Value, error) {
 	v := Value{pointerPrefix: pointer, label: label, source: source, anomalies: anomalies}
 	if !utf8.Valid(raw) {
@@ -128,8 +130,9 @@ func (v Value) IsNull() bool { return v.Type == gjson.Null }
 // zero value and no anomaly.
 func (v Value) IsOmitted() bool { return v.optional && v.IsNull() }
 
-// AddAnomaly records an anomaly, using the position and name of v if the anomaly has none. For a
-// table cell it adds to Row.Errors instead.
+// AddAnomaly appends an anomaly to the list that was passed to Parse. If the anomaly lacks a
+// position or a subject, it gets the position or the name of v. If v is a table cell, AddAnomaly
+// appends a message to Row.Errors instead.
 func (v Value) AddAnomaly(anomaly Anomaly) {
 	if v.InRow() {
 		v.row.Errors = append(v.row.Errors, v.label+" is "+anomaly.Value)
@@ -319,9 +322,9 @@ func ParseString[T any](v Value, parse func(string) (T, error), want string) (pa
 	return parsed
 }
 
-// Enum decodes a string that should be one of known, and returns fallback if v is omitted. An
-// unknown value is returned sanitized, with an UnknownValue anomaly. Table cells are converted to
-// lower case and not validated, since a running node printed them.
+// Enum decodes a string that should be one of the known values, and returns fallback if v is
+// omitted. An unknown value is returned sanitized, with an UnknownValue anomaly. Table cells are
+// converted to lower case and not validated, since a running node printed them.
 func Enum[T ~string](v Value, known []T, fallback T) T {
 	switch {
 	case v.InRow() || v.IsOmitted():
