@@ -46,9 +46,9 @@ func (n *memberNode) IsDir() bool        { return n.mode.IsDir() }
 func (n *memberNode) ModTime() time.Time { return time.Time{} }
 func (n *memberNode) Sys() any           { return nil }
 
-// openArchive makes one pass over the archive file name in fsys. It indexes the members, and adds
-// those that cannot be read in place to kept. It never fails: an unreadable archive is empty and
-// has a ReadError that gives the reason.
+// openArchive reads the named archive file of fsys in one pass, and indexes its members. Members
+// that cannot be read directly from the file later are copied into the given storage. openArchive
+// never fails: an unreadable archive is empty, and has a ReadError that gives the reason.
 func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget, kept *storage) *archive {
 	a := &archive{fsys: fsys, path: name, budget: budget, nodes: make(map[string]*memberNode)}
 	a.nodes["."] = &memberNode{name: ".", mode: fs.ModeDir, children: make(map[string]*memberNode)}
@@ -93,8 +93,9 @@ func (a *archive) readMember(header memberHeader, body io.Reader, kept *storage)
 	return nil // zip members are independent; a damaged tar fails again on the next header
 }
 
-// addReadError records a read error with the member name, or with the archive itself if name is
-// ".". ReadErrors beyond maxReadErrors are dropped, except for a limit that ends the pass.
+// addReadError records that the named member could not be read. The name "." means the archive
+// itself. Errors beyond maxReadErrors are dropped, unless the error says that the reading of the
+// whole archive stopped at a limit.
 func (a *archive) addReadError(name string, err error) {
 	endsPass := name == "." && errors.Is(err, errors.ErrUnsupported)
 	if len(a.readErrors) < maxReadErrors || endsPass {
@@ -145,7 +146,8 @@ func (a *archive) addMember(header memberHeader, node *memberNode, damage error)
 	return nil
 }
 
-// describeDamage returns the read error of a member with the given sizes in bytes.
+// describeDamage returns the error to report for a damaged member of an archive. If fewer bytes
+// were readable than the archive declares for the member, the error states both numbers.
 func describeDamage(damage error, readable, declared int64) error {
 	if readable < declared {
 		return fmt.Errorf("only %d of %d bytes can be read: %w", readable, declared, describeError(damage))
@@ -153,8 +155,8 @@ func describeDamage(damage error, readable, declared int64) error {
 	return describeError(damage)
 }
 
-// ensureParent charges a new name to the budget and returns its parent directory, creating it if
-// necessary.
+// ensureParent returns the parent directory for a new member with the given name, and creates that
+// directory if necessary. It also counts the new member against the archive's extraction budget.
 func (a *archive) ensureParent(name string) (*memberNode, error) {
 	parent, err := a.ensureDir(path.Dir(name))
 	return parent, cmp.Or(err, a.budget.chargeMember())

@@ -42,10 +42,10 @@ func (f *FS) Release() {
 	}
 }
 
-// Detach moves the archives that f has open to a new view, and returns that view. f is left as
-// after Release, but the archives need not be decompressed again to read them through the view. The
-// caller must release the view. Errors that are found while reading it are not added to the read
-// errors of f.
+// Detach moves the archives that f has open to a new FS with the same files (see View), and returns
+// that FS. The archives can be read through it without being decompressed again, and the caller
+// must release it. f is left without open archives, as after Release. Errors that are found while
+// reading the new FS are not added to the read errors of f.
 func (f *FS) Detach() *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -145,7 +145,7 @@ func (f *FS) locate(operation, name string) (fs.FS, string, error) {
 	return members, entries[0].Name(), nil
 }
 
-// IsArchive reports whether the directory name is a tar or zip archive.
+// IsArchive reports whether the named directory of f is really a tar or zip archive.
 func (f *FS) IsArchive(name string) bool {
 	mounted, rest := f.resolve(name)
 	if mounted == nil || !mounted.isDir {
@@ -154,9 +154,9 @@ func (f *FS) IsArchive(name string) bool {
 	return rest == "." || f.contents(mounted).IsArchive(rest)
 }
 
-// FirstFile returns the path of the first regular file in the outermost archive name, without
-// opening the archive. It returns "" unless name is a tar archive whose first 8 KiB name such a
-// file.
+// FirstFile returns the path of the first regular file in the named archive, without opening the
+// archive. It returns "" if the archive is not a tar archive, is nested in another archive, or has
+// no header of a regular file in its first 8 KiB.
 func (f *FS) FirstFile(name string) string {
 	mounted, rest := f.resolve(name)
 	if mounted == nil || rest != "." {

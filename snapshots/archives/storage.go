@@ -18,8 +18,9 @@ const (
 	maxSmallTarBytes = 1 << 20
 	// maxMemoryBytes limits the total size of the data that a storage keeps in memory.
 	maxMemoryBytes = 8 << 20
-	// maxMemoryWithoutFile replaces maxSmallMemberBytes and maxMemoryBytes as the limit for members if
-	// no temporary file can be created, as in a container with a read-only file system.
+	// maxMemoryWithoutFile limits the total size of the members that a storage keeps in memory if no
+	// temporary file can be created, as in a container with a read-only file system. It then applies
+	// instead of maxSmallMemberBytes and maxMemoryBytes.
 	maxMemoryWithoutFile = 512 << 20
 )
 
@@ -49,8 +50,8 @@ type content struct {
 // memberBuffers holds the *bytes.Buffer values into which members are decompressed.
 var memberBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// add reads source to its end, and stores the bytes. After an error, the result has those that were
-// read before it.
+// add reads source to its end, and stores the bytes. After an error, the result contains the bytes
+// that were read until then.
 func (s *storage) add(source io.Reader) (content, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,8 +86,8 @@ func (s *storage) loadIfSmall(tar *text.Source) []byte {
 	return whole
 }
 
-// fill appends source to buffer until that has more than limit bytes. It reports whether source
-// ended or failed before that.
+// fill reads from source into the buffer until the buffer holds more than limit bytes. ended is
+// true if the source ended or failed first.
 func fill(buffer *bytes.Buffer, source io.Reader, limit int64) (ended bool, err error) {
 	limit = max(limit, 0)
 	_, err = buffer.ReadFrom(io.LimitReader(source, limit+1-int64(buffer.Len())))

@@ -26,7 +26,8 @@ type memberHeader struct {
 	linkTarget string // empty unless the member is a hard link
 }
 
-// isOnlyMember reports whether h stands for the content of a compressed file without a container.
+// isOnlyMember reports whether h describes the content of a compressed file that is not an archive,
+// such as a.json.gz.
 func (h memberHeader) isOnlyMember() bool { return h.size < 0 }
 
 // A memberVisitor is called for each member of an archive. content is valid until the call returns.
