@@ -30,8 +30,8 @@ type ConfigNoticeKind string
 
 // The reasons for a ConfigNotice.
 const (
-	// UnusedEntry means that a suppression matched no finding, although its rules had enough input to
-	// reach a result.
+	// UnusedEntry means that a suppression in the configuration matched no finding, even though the
+	// rules that it applies to had enough input to reach a result.
 	UnusedEntry ConfigNoticeKind = "unused"
 	// ExpiredEntry means that a suppression has expired and no longer applies.
 	ExpiredEntry ConfigNoticeKind = "expired"

@@ -22,9 +22,9 @@ type Criteria struct {
 // Fails reports whether a problem of the given severity fails a capture.
 func (c Criteria) Fails(severity lint.Severity) bool { return severity >= cmp.Or(c.FailOn, lint.Error) }
 
-// FindingsOutcome decides whether the findings of r meet the given criteria, and combines that
-// decision with InputOutcome. It ignores suppressed findings. It also ignores the health of the
-// cluster, which package diagnosis adds to reach the final outcome.
+// FindingsOutcome decides whether the capture passes, fails or counts as not checked. It judges the
+// unsuppressed findings of r by the given criteria, and combines that decision with InputOutcome.
+// It ignores the health of the cluster, which package diagnosis takes into account afterwards.
 func (r *Result) FindingsOutcome(criteria Criteria) outcome.Outcome {
 	parts := []outcome.Outcome{r.InputOutcome()}
 	var worst lint.Severity
@@ -43,9 +43,10 @@ func (r *Result) FindingsOutcome(criteria Criteria) outcome.Outcome {
 	return outcome.Combine(parts...)
 }
 
-// InputOutcome returns the outcome "not checked" if the rules did not all run (see RuleFailure) or
-// the capture could not be checked (see Coverage.Unchecked). Otherwise it returns "passed". It
-// ignores the findings, so it applies to every command, however that command judges findings.
+// InputOutcome tells whether the check itself succeeded, whatever it found. It returns "not
+// checked" if the rules did not all run (see RuleFailure), or if the capture could not be checked
+// (see Coverage.Unchecked). Otherwise it returns "passed". Because it ignores the findings, every
+// command can use it, even one that judges findings in its own way.
 func (r *Result) InputOutcome() outcome.Outcome {
 	return cmp.Or(r.RuleFailure(), r.Coverage.Unchecked).Outcome()
 }

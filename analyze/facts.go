@@ -74,8 +74,9 @@ func (t FactTable) Of(e Entity) Facts {
 	return t[e]
 }
 
-// CompletenessFact returns the name of the fact, such as "nodes", that MarkComplete adds to the
-// entity WholeCluster for the given kind.
+// CompletenessFact returns the name of the fact which records that a FactTable lists every entity
+// of the given kind. That name is the plural of the kind, such as "nodes". MarkComplete stores this
+// fact under the entity WholeCluster.
 func CompletenessFact(kind EntityKind) string { return kind.Plural() }
 
 // MarkComplete records that the table lists every entity of the given kind.

@@ -11,8 +11,8 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// An origin holds the details about a finding that the engine needs to merge it with others and to
-// word titles, and that lint.Finding does not store.
+// An origin holds extra details about a finding, which lint.Finding does not store. The engine
+// needs them to merge findings and to build titles.
 type origin struct {
 	plural string // the end of a title for several subjects, such as "are down"; see lint.Predicate
 	// members are the findings about single logs or partitions that were merged into the finding. It
@@ -23,13 +23,14 @@ type origin struct {
 // mergeFindings combines findings that report the same problem for different logs or partitions.
 // For example, it replaces four findings about one log each with one finding that affects logs 0-3.
 //
-// Findings are merged if they have the same mergeKey, if their causes are the same after merging,
-// and if either all or none of them are causes of other findings. These conditions ensure that all
-// logs or partitions of a merged finding belong to the same problems.
+// Two findings are merged only if they have the same mergeKey, and the same causes once those have
+// been merged too. In addition, a finding that explains other findings is never merged with one
+// that explains none. These conditions ensure that all logs or partitions of a merged finding
+// belong to the same problems.
 //
-// It returns the new list of findings, in which a merged finding takes the place of its first
-// member, and the causes of those findings. It also adds an entry to origins for each merged
-// finding.
+// It returns the new list of findings and their causes. In that list, a merged finding stands where
+// the first of its original findings stood. mergeFindings also adds an entry to the map origins for
+// each merged finding.
 func mergeFindings(
 	findings []*lint.Finding, origins map[*lint.Finding]origin, causes CauseMap,
 ) ([]*lint.Finding, CauseMap) {
@@ -156,13 +157,13 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 	return &merged
 }
 
-// mergedActions returns the actions for the finding that merge builds from the given findings.
-// others is the set of the logs or partitions of all those findings but the first.
+// mergedActions returns the remediation actions for the finding that results from merging the given
+// findings. The argument others holds the logs or partitions of members[1:].
 //
-// Actions with the standard wording are collected from every finding, because the planner combines
-// them later. It cannot combine actions that have their own wording, so those are taken only from
-// the first finding. If their wording differs between the findings, a last action tells the
-// operator to repeat the steps for the other logs or partitions.
+// Actions with the standard wording are collected from every finding, because they can be combined
+// later, when the remediation plan is built. Actions with a custom wording cannot be combined, so
+// they are taken only from the first finding. If the custom wording differs between the findings, a
+// last action tells the operator to repeat the steps for the other logs or partitions.
 func mergedActions(members []*lint.Finding, others lint.Set) actions.List {
 	first := members[0]
 	list := slices.Clone(first.Actions)

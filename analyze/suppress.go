@@ -10,9 +10,10 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// suppress calls match (see Options.Suppress) for each finding, and marks the findings that it
-// suppresses. A partly suppressed finding keeps only the actions for its remaining part. match may
-// be nil.
+// suppress applies the user's suppressions to the findings of r. It calls the function match (see
+// Options.Suppress) for each finding, unless match is nil. If only some segments, logs or
+// partitions of a finding are suppressed, the finding keeps only the remediation actions that the
+// rest needs.
 //
 // suppress also fills in the counts of findings in r.RuleResults. A rule whose findings are all
 // suppressed gets the state Suppressed, unless it crashed.

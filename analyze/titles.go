@@ -45,9 +45,11 @@ func (g grouper) title(findings []*lint.Finding) string {
 }
 
 // titleWithOthers returns the title of the first finding, followed by the subjects of the others,
-// as in "Also affected: N4 and N5". In two cases it appends a count instead, as in "(and 2 similar
-// findings)": if all findings have the same subject, or if one of the other subjects could be
-// printed only as its key, because it refers to a document and has no readable name.
+// as in "Also affected: N4 and N5".
+//
+// If all findings have the same subject, it appends a count instead, as in "(and 2 similar
+// findings)". It does the same if one of the other subjects is a document, or a part of one, that
+// has no readable name and would be printed as its lint.Subject.Key.
 func titleWithOthers(findings []*lint.Finding) string {
 	firstSubject := formatSubjects(findings[:1])
 	others := lists.Filter(findings[1:], func(f *lint.Finding) bool {
@@ -85,9 +87,9 @@ func formatSubjects(findings []*lint.Finding) string {
 	return strings.Join(parts, "; ")
 }
 
-// isNamedByElements reports whether a title refers to f by the segments, logs or partitions that it
-// is about, as in "logs 0-2". It is false for a finding about a nodeset member, whose title refers
-// to the node.
+// isNamedByElements reports whether titles should describe f by listing its segments, logs or
+// partitions, as in "logs 0-2". It is false if f has none of these. It is also false for a finding
+// about a nodeset member, because the title of such a finding mentions the node instead.
 func isNamedByElements(f *lint.Finding) bool { return !f.Elements().IsZero() && !f.IsAboutMember() }
 
 // TitleOf returns one sentence that represents the given findings in the verdict of a report. There
@@ -115,9 +117,9 @@ func (r *Result) TitleOf(findings []*lint.Finding) string {
 // FullTitleOf returns a title of one or more sentences that covers all the given findings. There
 // must be at least one finding, and all must come from one rule.
 //
-// Logs and partitions with the same problem share a sentence. Findings whose titles contain more
-// detail, such as which node holds the only replica, keep their own titles and come first, provided
-// that there are at most three of them.
+// Logs and partitions with the same problem share a sentence. Some findings have a more detailed
+// title, which says for example which node holds the only replica. If there are at most three such
+// titles, they are kept as they are, and come first.
 func (r *Result) FullTitleOf(findings []*lint.Finding) string {
 	own, plain := lists.Split(findings, hasOwnWording)
 	if len(own) > maxJoinedTitles {
@@ -130,11 +132,13 @@ func (r *Result) FullTitleOf(findings []*lint.Finding) string {
 	return strings.Join(slices.Compact(titles), ". ")
 }
 
-// PredicateOf returns a key for the problem that f reports, which does not depend on which
+// PredicateOf returns a key that identifies what is wrong according to f, regardless of which
 // segments, logs or partitions are affected. Two findings with the same rule, subject and key
-// report the same problem. The key is the plural form of the title without its subject, such as
-// "are down". If f is not about segments and its title is worded individually, the key is the whole
-// title.
+// report the same problem.
+//
+// Normally the key is the plural form of the title without its subject, such as "are down". The
+// exception is a finding that is not about segments and has a custom title (see hasOwnWording). Its
+// key is the whole title.
 func (r *Result) PredicateOf(f *lint.Finding) string {
 	if f.Affected.Unit == lint.SegmentUnit || !hasOwnWording(f) {
 		return r.grouper.pluralOf(f)
