@@ -240,7 +240,8 @@ func DescribeEvidence(e lint.Evidence, space string) string {
 	return wording.JoinNonEmpty(": ", subject, wording.JoinNonEmpty("; ", nodeset, e.Message))
 }
 
-// FindingParagraph joins the title of f, its first nodeset, the observed value and the explanation.
+// FindingParagraph returns f as one paragraph of text. It consists of the title, the first nodeset
+// in the evidence, f.Observed and f.Why, separated by semicolons. Empty parts are left out.
 func FindingParagraph(f *lint.Finding) string {
 	example := ""
 	if HasNodeset(f) {

@@ -175,8 +175,9 @@ func FormatGapSource(gap analyze.ListedGap) string {
 	return gap.Kind + " (" + gap.Source.String() + ")"
 }
 
-// IsExpectedGap reports whether a healthy capture may have this gap: a null schema registry (no
-// deployments), or the rule book, which is absent up to Restate 1.7.
+// IsExpectedGap reports whether the given document may be missing even from the capture of a
+// healthy cluster. There are two such cases. The schema registry is null if no service is deployed,
+// and Restate's document rule_book does not exist up to Restate 1.7.
 func IsExpectedGap(gap analyze.ListedGap) bool {
 	hasNoDeployments := gap.Kind == string(documents.SchemaRegistry) && gap.Null
 	return hasNoDeployments || gap.Kind == "rule_book"
@@ -185,9 +186,9 @@ func IsExpectedGap(gap analyze.ListedGap) bool {
 // requiredKinds are the metadata documents that every cluster has.
 var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 
-// IsUnreadable reports whether the gap stands for input that was supplied but is unusable: a
-// document that could not be read, or an export that returned null for a document that every
-// cluster has.
+// IsUnreadable reports whether the user supplied the given document, but in an unusable form. That
+// is the case if it could not be read, or if its export returned null although every cluster has
+// such a document.
 func IsUnreadable(gap analyze.ListedGap) bool {
 	switch {
 	case gap.IsUnreadable():
@@ -217,8 +218,9 @@ type MissingDocument struct {
 	Rules    []string
 }
 
-// MissingDocuments returns the documents that undecided rules need, ordered by descending number of
-// rules. A rule that needs several documents is listed under each.
+// MissingDocuments returns the missing documents that kept rules from reaching a result, each with
+// the ids of those rules. The document that the most rules need comes first. A rule that lacks
+// several documents is listed under each.
 func MissingDocuments(r *analyze.Result) (list []MissingDocument) {
 	absent := make(map[string][]string)
 	for _, o := range r.RuleResults {

@@ -126,8 +126,9 @@ func NewStep(s actions.Step) Step {
 	}
 }
 
-// NewPlan returns the JSON form of the numbered steps of a plan. The steps of the first list get
-// the stage Repair, and those of the second the stage Later.
+// NewPlan returns the JSON form of the numbered steps of a remediation plan. The first list holds
+// the steps for outages and errors, which get the stage Repair. The second holds the steps that can
+// wait until afterwards, which get the stage Later.
 func NewPlan(repairs, later []actions.Step) []Step {
 	steps := lists.Map(slices.Concat(repairs, later), NewStep)
 	for i := range steps {
@@ -148,8 +149,10 @@ type StepIndex struct {
 	separate map[string]int
 }
 
-// IDOf returns the id of a finding's step. For a step in the plan, that is its number. Any other
-// step is appended to index.Steps with the stage Separate, unless an equal step is already there.
+// IDOf returns the id by which a finding in a JSON report refers to the step s. If s is a numbered
+// step of the remediation plan, the id is its number. Otherwise IDOf appends s to index.Steps, with
+// the next free id and the stage Separate. If it has appended an equal step before, it returns the
+// id of that step instead.
 func (index *StepIndex) IDOf(s actions.Step) int {
 	if s.Number > 0 {
 		return s.Number

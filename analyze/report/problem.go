@@ -84,8 +84,9 @@ func (p *ProblemList) addTitle(letter string, severity page.Span, title ...any) 
 	p.AddItem(2, p.indent-3, label, title...)
 }
 
-// addProblem adds a problem's title, rule, position, nodesets, effects and steps. Of the effects,
-// only those about an absent member show their nodesets.
+// addProblem adds the short entry for a problem: its title, rule, position, nodesets, effects and
+// steps. Effects are the findings that result from the problem's root cause. An effect is printed
+// with its nodesets only if it is about an absent nodeset member.
 func (p *ProblemList) addProblem(problem ListedProblem) {
 	if len(problem.Causes) == 0 {
 		p.addTitle(problem.Letter, page.Cyan.Span(StateLabel), problem.Title)
@@ -118,9 +119,10 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 	}
 }
 
-// addEffects adds a line for each group of effects of the problem. It does not repeat the effects
-// that were listed under an earlier problem. If that problem has a letter, it refers to the letter
-// instead.
+// addEffects adds an "Effect:" line for each group of findings that result from the problem's root
+// cause. It skips a group that was already listed under an earlier problem. If that earlier problem
+// is labelled with a letter, addEffects refers to it, as in "Contributes to the outage listed under
+// A".
 func (p *ProblemList) addEffects(problem ListedProblem) {
 	if p.listedEffects == nil {
 		p.listedEffects = make(map[string]string)
@@ -177,8 +179,9 @@ func PosIn(options page.Options, dir string, at text.Position) text.Position {
 	return at
 }
 
-// OwnSteps returns the remediation steps of the problem's first cause that are not part of the
-// numbered plan. A report prints them directly below the problem.
+// OwnSteps returns the remediation steps that a report prints directly below the problem, because
+// they are not part of the report's numbered plan. It takes them from the first finding in
+// problem.Causes.
 func OwnSteps(problem *analyze.Problem) []actions.Step {
 	if len(problem.Causes) == 0 {
 		return nil

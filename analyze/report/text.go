@@ -114,7 +114,8 @@ func AddUndecidedRules(p *page.Page, r *analyze.Result) {
 	}
 }
 
-// UndecidedByReason returns the undecided rules that lack no document, grouped by their reason.
+// UndecidedByReason returns the rules that could not reach a result for a reason other than a
+// missing document. Rules with the same reason form a group.
 func UndecidedByReason(r *analyze.Result) [][]analyze.RuleResult {
 	undecided := lists.Filter(r.RuleResults, func(o analyze.RuleResult) bool {
 		return o.State == analyze.Undecided && len(o.Missing) == 0
@@ -139,9 +140,10 @@ func AddUndecidedReasons(p *page.Page, r *analyze.Result) {
 // complete.
 const MeanwhileLabel = "Meanwhile:"
 
-// ProhibitionPointer is a short substitute for the "Meanwhile:" block (see AddMeanwhile). It is for
-// output that users see many times while they maintain test fixtures. The caller follows it with a
-// line that gives the command "check --steps" for the capture.
+// ProhibitionPointer is a line that refers the user to "check --steps" for the warnings about what
+// not to do. It replaces the full "Meanwhile:" block (see AddMeanwhile) in output that users see
+// many times while they maintain test fixtures. The caller must print the "check --steps" command
+// for the capture on the next line.
 const ProhibitionPointer = "Before you change the cluster, see the repair and what not to do:"
 
 // AddMeanwhile adds the given sentences, which tell the operator what not to do, in red after the
