@@ -93,14 +93,14 @@ func IsAbsentMemberRule(id string) bool {
 	return id == RuleNodesetRemovedNode || id == RuleNodesetUnknownNode
 }
 
-// MarkTrimmed records that the segments in r lie below the trim point, and lowers their severity.
-// rule is the id of the rule that reports the segments. An unset severity (0) is treated as the
-// highest.
+// MarkTrimmed records that the segments in r lie below the trim point of their log, which means
+// that their records are no longer needed. It therefore lowers r.Severity to Note.
 //
-// The new severity is Note, because the records of such segments are no longer needed. For the
-// rules about absent members, it is at most Warning instead. Their repair is unfinished as long as
-// the log metadata lists the segments: an export does not show the trim point, and a log server no
-// longer reports it after a restart.
+// The argument rule is the id of the rule that reports the segments. If that rule is about absent
+// nodeset members, the severity is only capped at Warning, and an unset severity (0) becomes
+// Warning. The reason is that the repair is unfinished as long as the log metadata lists the
+// segments: an export does not show the trim point, and a log server no longer reports it after a
+// restart.
 func (r *Range) MarkTrimmed(rule string) {
 	limit := Note
 	if IsAbsentMemberRule(rule) {

@@ -5,11 +5,12 @@ import "restate-lint/snapshots/cluster"
 // An Explanation declares that the findings of a rule are the cause of findings of other rules. The
 // engine records the result in Finding.CausedBy, so that a report shows one problem per root cause.
 //
-// Rules that declare equal explanations are evaluated together. This matters for FixedByRepair,
-// where an effect may disappear only after the findings of several rules are repaired.
+// If several rules declare the same Explanation, their findings are considered together as causes.
+// This matters for the link FixedByRepair, where an effect may disappear only after the findings of
+// several rules are repaired.
 //
-// Explanations must not form a cycle, in which two rules explain each other's findings. The
-// exception is a cycle whose links never apply together, such as SameUnwritableLog and
+// Explanations may form a cycle, in which two rules explain each other's findings, only if the
+// links of that cycle can never hold at the same time. An example is SameUnwritableLog and
 // SameWritableLog.
 type Explanation struct {
 	// Effects are the ids of the rules whose findings are explained.
@@ -29,33 +30,35 @@ type Link int
 const (
 	// SameCluster links every cause with every effect in the capture.
 	SameCluster Link = iota
-	// SameNode links findings about the same node. A finding whose subject is not a node counts as a
-	// finding about each member of the nodesets of its segments, and about each node in its
-	// MissingNodes.
+	// SameNode links findings about the same node. If the subject of a finding is not a node, the
+	// finding is matched through other nodes: the nodeset members of its segments, and the nodes in
+	// Finding.MissingNodes.
 	SameNode
 	// SameAddress links findings about nodes that advertise the same address.
 	SameAddress
 	// SameLog links findings about the same log. A finding about a partition counts as one about
 	// its log.
 	SameLog
-	// SameUnwritableLog links findings about the same log, but only if the simulation finds that log
-	// unwritable, for example because it has lost its write quorum. Such a log makes its partition
-	// unavailable.
+	// SameUnwritableLog links findings about the same log, but only if a simulation of the cluster
+	// shows that the log cannot accept writes, for example because it has lost its write quorum. Such
+	// a log makes its partition unavailable.
 	SameUnwritableLog
-	// SameWritableLog links findings about the same log, but only if SameUnwritableLog does not apply
-	// to it. If such a log is sealed, it stays sealed only because its partition has no leader to open
-	// a new segment.
+	// SameWritableLog links findings about the same log, but only if that log may be able to accept
+	// writes. It is the opposite case to SameUnwritableLog. If such a log is sealed, it stays sealed
+	// only because its partition has no leader to open a new segment.
 	SameWritableLog
 	// SameDocument links findings about the same metadata document, or about entities in it.
 	SameDocument
 	// SamePosition links findings that point to the same value in a document, either in Finding.Pos or
 	// in their evidence.
 	SamePosition
-	// FixedByRepair links an effect with the causes whose simulated repair makes the effect's
-	// subject available again. See Rule.SimulateRepair.
+	// FixedByRepair links a cause with an effect if repairing the cause would make the subject of the
+	// effect, such as a log, available again. A simulation of the repair decides this. See
+	// Rule.SimulateRepair.
 	FixedByRepair
-	// RejectedWrite links a finding about the log metadata with the findings about a log for which the
-	// metadata store has rejected a new segment. The evidence for the rejection is a server log.
+	// RejectedWrite links a finding about the log metadata with the findings about a Restate log that
+	// could not get a new segment, because the metadata store rejected the change. The evidence for
+	// the rejection comes from the messages that a server has logged.
 	RejectedWrite
 )
 

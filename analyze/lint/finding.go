@@ -7,8 +7,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Finding is one diagnostic about one cause. It is a plain value. A rule fills in the fields from
-// Severity to DefectOf, and the engine fills in the rest.
+// A Finding is one diagnostic about one cause. It is a plain value. The fields come in two groups:
+// the rule that reports the finding fills in the first group, which ends with DefectOf, and the
+// engine fills in the rest.
 type Finding struct {
 	// Severity defaults to the rule's severity. If Affected is not empty, it is the severity of the
 	// most severe range.
@@ -76,13 +77,15 @@ type Finding struct {
 	Suppressed *Suppression
 }
 
-// LacksCause reports whether f is an outage that neither its title nor another finding explains.
+// LacksCause reports whether f is an outage of unknown cause: its title does not state a cause (see
+// IsSymptom), and no other finding explains it.
 func (f *Finding) LacksCause() bool { return f.IsSymptom && len(f.CausedBy) == 0 }
 
-// Entity returns the text that identifies what f is about, such as "node/N4". It forms the part of
-// the fingerprint after the "@", without a suffix such as "#2". Normally it is f.Subject.Key(). If
-// the subject is the whole cluster and f.Affected is not empty, it is "segments", "logs" or
-// "partitions".
+// Entity returns the text that identifies what f is about, such as "node/N4". f.Fingerprint is
+// built from it, as "rule@entity" with an optional suffix such as "#2".
+//
+// Normally the text is f.Subject.Key(). If the subject is the whole cluster and f.Affected is not
+// empty, the text is "segments", "logs" or "partitions".
 func (f *Finding) Entity() string {
 	if f.Subject == (Subject{}) && !f.Affected.IsZero() {
 		return f.Affected.Unit.plural()

@@ -40,8 +40,8 @@ type Checks struct {
 	RunPartial func(*Pass)
 }
 
-// ChecksFor returns the functions that implement the rule: r.WithModel bound to the given model or,
-// if r.WithModel is nil, r.Run and r.RunPartial.
+// ChecksFor returns the functions that implement the rule. If r.WithModel is set, it supplies the
+// functions, which then use the given model. Otherwise they are r.Run and r.RunPartial.
 func (r *Rule) ChecksFor(model Model) Checks {
 	if r.WithModel != nil {
 		return r.WithModel.Bind(model)

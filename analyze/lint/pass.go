@@ -157,7 +157,8 @@ func (p *Pass) ReportAs(says Predicate, finding Finding) {
 	p.output.Findings = append(p.output.Findings, Reported{Finding: finding, Plural: says.Many})
 }
 
-// maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
+// maxDetailedFindings is the number of findings after which a rule may leave out the actions and
+// explanations of further ones. See Pass.WantsDetails.
 const maxDetailedFindings = 256
 
 // WantsDetails reports whether the rule should fill in the actions and explanations of its next
@@ -192,11 +193,12 @@ func (p *Pass) RequireKnown(known bool, reason string) bool {
 	return known
 }
 
-// RequireUnderstood marks the rule as undecided if a document that it needs contains a value whose
-// meaning is unknown. It examines the documents in Rule.Requires, and those of the given kinds.
+// RequireUnderstood looks for values of unknown meaning in the documents that the rule needs, and
+// marks the rule as undecided if it finds one. It examines the documents in Rule.Requires, and any
+// further ones that the arguments list.
 //
-// It returns false if such a value could not even be parsed. The loaded document then contains a
-// zero value in its place, which could lead to a false finding.
+// The result is true unless such a value could not even be parsed. The loaded document then
+// contains a zero value in its place, which could lead to a false finding.
 func (p *Pass) RequireUnderstood(others ...documents.Kind) (isParsed bool) {
 	isParsed = true
 	for _, value := range p.Snapshot.UnknownValues {
@@ -230,9 +232,10 @@ func (p *Pass) RequireDocuments(kinds ...documents.Kind) bool {
 // CheckRequirements returns those of the required documents that are absent, incomplete or
 // defective in s. canRun reports whether the rule can nevertheless run on what s contains.
 //
-// A rule can run on a document with a defect, and on a part of the log metadata, of a query result
-// or of the snapshot repository. It is then undecided unless it reports a finding. It can run on a
-// part of the nodes configuration only if it sets AcceptsPartialNodes.
+// A defect in a document never stops a rule from running. Nor does an incomplete copy of the log
+// metadata, of the result of a query for live state, or of the snapshot repository. In these cases
+// the rule runs, and counts as undecided unless it reports a finding. An incomplete nodes
+// configuration is enough only for a rule that sets AcceptsPartialNodes.
 func (r *Rule) CheckRequirements(
 	s *snapshots.Snapshot, required ...documents.Kind,
 ) (missing []documents.Kind, canRun bool) {
@@ -248,8 +251,8 @@ func (r *Rule) CheckRequirements(
 	return missing, canRun
 }
 
-// hasUsablePart reports whether the rule can run on the part that s contains of an incompletely
-// captured document of the given kind.
+// hasUsablePart is for a document that was not captured completely. It reports whether s contains a
+// part of that document on which the rule can run.
 func (r *Rule) hasUsablePart(s *snapshots.Snapshot, kind documents.Kind) bool {
 	switch {
 	case kind == documents.NodesConfig:
@@ -262,8 +265,9 @@ func (r *Rule) hasUsablePart(s *snapshots.Snapshot, kind documents.Kind) bool {
 	return false
 }
 
-// IsComplete reports whether the document was captured completely and has not been marked as
-// missing. Only then can a rule conclude anything from the absence of an entry.
+// IsComplete reports whether the document of the given kind was captured completely, and has not
+// been passed to MarkMissing. Only then can a rule conclude anything from the fact that the
+// document lacks an entry.
 func (p *Pass) IsComplete(kind documents.Kind) bool {
 	return p.Snapshot.IsFullyCaptured(kind) && !slices.Contains(p.output.MissingDocuments, kind)
 }

@@ -41,8 +41,8 @@ func (s *Subject) Element() (Unit, Range) {
 	return "", Range{}
 }
 
-// WithElement returns a copy of s that identifies the first segment, log or partition of r. The
-// given unit determines which of these three r contains.
+// WithElement returns a copy of s in which the ids of the first element of r are filled in. The
+// argument unit tells whether that element is a segment, a log or a partition.
 func (s Subject) WithElement(unit Unit, r Range) Subject {
 	switch unit {
 	case SegmentUnit:
@@ -108,8 +108,8 @@ func (s *Subject) DisplayName() string {
 // A PathElement is one element of a subject's path, such as a log or a segment within it.
 type PathElement struct{ Kind, Name string }
 
-// Path returns the entities of the subject from the outermost to the innermost. It is empty for the
-// cluster as a whole.
+// Path returns the parts that make up the subject, from the outermost to the innermost: for example
+// a log, a segment of that log, and a node in its nodeset. It is empty for the cluster as a whole.
 func (s Subject) Path() []PathElement { return s.appendPath(nil) }
 
 func (s *Subject) appendPath(path []PathElement) []PathElement {
@@ -136,8 +136,9 @@ func (s *Subject) appendPath(path []PathElement) []PathElement {
 	return path
 }
 
-// Key returns the path as text, such as "log/0/segment/0/node/N4", or "cluster" for an empty path.
-// Fingerprints are built from it, so they do not depend on positions in files.
+// Key returns s.Path as text, such as "log/0/segment/0/node/N4", or "cluster" for an empty path.
+// The fingerprint of a finding is built from this key, and so does not depend on positions in
+// files.
 func (s Subject) Key() string {
 	words := make([]string, 0, 8)
 	for _, entity := range s.appendPath(make([]PathElement, 0, 4)) {
@@ -155,8 +156,8 @@ func DocumentSubject(kind documents.Kind, part string) Subject {
 	return Subject{Document: string(kind), Part: part}
 }
 
-// SettingSubject returns the subject for a server setting, or for a server that is known only from
-// its configuration.
+// SettingSubject returns the subject for a finding about the configuration of the servers. The
+// given name is that of a setting, or that of a server which is known only from its configuration.
 func SettingSubject(name string) Subject { return Subject{Document: settingsDocument, Part: name} }
 
 // IsSetting reports whether the subject is in the configuration of the servers.
