@@ -34,7 +34,8 @@ func NewAnswer[T any](value *T, show func(*Page, *T)) Answer {
 	}
 }
 
-// WithJSON returns the answer with the result of value as its JSON form.
+// WithJSON returns a copy of the answer with a different JSON form. When the answer is written as
+// JSON, the given function is called to get the value to encode.
 func (a Answer) WithJSON(value func() any) Answer {
 	a.JSONValues = []func() any{value}
 	return a
@@ -82,8 +83,9 @@ func (p *Page) AddOutcome(o outcome.Outcome) {
 	}
 }
 
-// encodeAnswer writes value as JSON. Unless o is zero, value must encode as an object with at least
-// one property, and gets o as a further one.
+// encodeAnswer writes value as JSON, and adds o to it as the property "outcome". For that, value
+// must encode as an object with at least one property. If o is zero, nothing is added, and value
+// can be anything.
 func encodeAnswer(w io.Writer, value any, o outcome.Outcome) error {
 	if o.State == "" {
 		return escape.EncodeJSON(w, value)

@@ -147,8 +147,8 @@ func markdownPlan(plan Plan, isNested bool) (lines []string) {
 	return lines[1:]
 }
 
-// markdownGoals renders the goals of a plan part with their steps, followed by part.Remark. An
-// empty line precedes each paragraph.
+// markdownGoals renders one part of a plan in Markdown: each group of steps below its bold heading,
+// and then part.Remark. An empty line precedes each paragraph.
 func markdownGoals(part PlanPart) (lines []string) {
 	for _, goal := range part.Goals {
 		if goal.Title != "" {

@@ -111,7 +111,9 @@ func stepMark(step actions.Step) string {
 	return fmt.Sprintf("%d. ", step.Number)
 }
 
-// LabelOf returns the label of the instruction of step i, or "" if the block has none.
+// LabelOf returns the label to print before the instruction of the block's step at index i. That is
+// b.InstructionLabel for the first step, and "Then:" for the later ones. If b.InstructionLabel is
+// empty, no step has a label.
 func (b *Block) LabelOf(i int) string {
 	if i > 0 && b.InstructionLabel != "" {
 		return "Then:"
@@ -185,14 +187,15 @@ func (p *Page) AddHeading(level int, parts ...any) *Block {
 	return p.AddBlock(Block{Kind: HeadingBlock, Level: level, Body: Join(parts...)})
 }
 
-// AddSection starts a section with a blank line and a bold title. more follows the title on the
-// same line, without emphasis.
+// AddSection starts a section with a blank line and a bold title. Any further arguments are printed
+// after the title on the same line, without emphasis.
 func (p *Page) AddSection(title string, more ...any) {
 	p.AddBlankLine()
 	p.AddHeading(3, Bold.Span(title), Join(more...))
 }
 
-// AddLine adds a paragraph without a blank line before it. parts are those of Join.
+// AddLine adds a paragraph without a blank line before it. The arguments are concatenated as by
+// Join.
 func (p *Page) AddLine(parts ...any) *Block { return p.AddIndented(0, parts...) }
 
 // AddParagraph adds a blank line and a paragraph.
@@ -315,8 +318,10 @@ func FormatCells(values ...any) []string {
 	return row
 }
 
-// AddTable adds a table with the column headers in names and a row for each item. Empty columns are
-// dropped. Unless ShowAll is set, rows beyond MaxTableRows are replaced by their count and hint.
+// AddTable adds a table with the given column names, and calls the function row to get the cells
+// for each item. Empty columns are dropped. Unless p.ShowAll is set, a table is cut off after about
+// MaxTableRows rows (see CountShown). A line such as "… and 5 more:" then follows, and ends with
+// the given hint.
 func AddTable[T any](p *Page, names []string, items []T, row func(*T) []string, hint string) {
 	shown := items
 	if !p.ShowAll {

@@ -70,9 +70,9 @@ type PlanGoal struct {
 	Steps []actions.Step
 }
 
-// NewPlan arranges steps for printing, grouped by their branches and goals. It calls titleOf to get
-// the heading for each run of consecutive steps with the same Goal. If titleOf is nil, the plan has
-// no such headings.
+// NewPlan arranges steps for printing. It splits them into parts by their Branch (see Plan). Within
+// a part, consecutive steps with the same Goal form a group, and NewPlan calls titleOf to get the
+// heading of each group. If titleOf is nil, the plan has no such headings.
 func NewPlan(steps []actions.Step, titleOf func([]actions.Step) string) (plan Plan) {
 	has := func(branch actions.Branch) bool {
 		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Branch == branch })
@@ -114,8 +114,8 @@ func (p *Page) AddPlan(plan Plan) {
 }
 
 // AddPlanSection adds a section with the given title that contains the plan. It adds nothing if the
-// plan is empty. If the plan has only one goal, the heading of that goal is appended to the
-// section's title instead of getting a line of its own.
+// plan is empty. If all steps are in a single group (see PlanGoal), the heading of that group is
+// appended to the section's title instead of getting a line of its own.
 func (p *Page) AddPlanSection(title string, plan Plan) {
 	if len(plan) == 0 {
 		return

@@ -70,14 +70,16 @@ func sanitizeValue(v reflect.Value) {
 	}
 }
 
-// mayHavePrintedText returns false for ids, of which a report can have millions, and for the input
-// itself, which is never printed unescaped.
+// mayHavePrintedText reports whether values of type t may contain text that needs sanitizing. It is
+// false for numeric ids, of which a report can have millions. It is also false for the types that
+// hold the input itself, a capture and its source files, because these are never printed unescaped.
 func mayHavePrintedText(t reflect.Type) bool {
 	isID := t.Kind() == reflect.Uint32 || t.Kind() == reflect.Uint64
 	return !isID && t != reflect.TypeFor[text.Source]() && !isCapture(t)
 }
 
-// isCapture reports whether t is snapshots.Snapshot, or extends it by embedding it first.
+// isCapture reports whether t is snapshots.Snapshot, or a struct whose first field is an embedded
+// *snapshots.Snapshot.
 func isCapture(t reflect.Type) bool {
 	if t == reflect.TypeFor[snapshots.Snapshot]() {
 		return true

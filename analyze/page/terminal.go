@@ -109,7 +109,8 @@ func (w *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastCol
 // minWrappedColumnWidth is the narrowest column of a table in which text is wrapped.
 const minWrappedColumnWidth = 24
 
-// writeWrappedRows writes rows whose last cell is wrapped. widths are those of the other columns.
+// writeWrappedRows writes the rows of a table, and wraps the text in the last column. The argument
+// widths holds the width of each column before the last.
 func (w *terminalWriter) writeWrappedRows(rows [][]string, widths []int) {
 	for _, row := range rows {
 		prefix := "  "
@@ -177,7 +178,8 @@ func (w *terminalWriter) writeStatusRows(list []StatusRow) {
 	}
 }
 
-// writePlan writes the steps of plan below their goals, and each branch as an indented block.
+// writePlan writes the steps of a remediation plan, each group of steps below its heading. If the
+// plan forks into alternatives, each alternative is an indented block.
 func (w *terminalWriter) writePlan(prefix string, plan Plan) {
 	// writeTitle writes a title, unless it is empty, and returns the prefix for the lines below it.
 	writeTitle := func(prefix string, style Style, title string) string {
@@ -288,8 +290,9 @@ func (w *terminalWriter) writeStep(prefix, instructionLabel string, source actio
 	}
 }
 
-// The maximum widths in a table of timeline events: of the column of names if it holds one name, of
-// that column if it holds several, and of the padded column of text.
+// The maximum column widths in a table of timeline events. The first two limit the cell with the
+// names of an event's nodes: one applies to a single name, the other to a list of names. The third
+// is the largest width to which the description of an event is padded.
 const maxEventNameWidth, maxEventNamesWidth, maxEventTextWidth = 28, 16, 40
 
 // columns returns the two cells of an event's row: the names of its nodes, and its description. If
