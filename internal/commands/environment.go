@@ -93,8 +93,9 @@ const (
 	exitUsage      exitCode = 2 // invalid flags, arguments or configuration file
 	exitUnreadable exitCode = 3 // unreadable input or unwritable output
 	exitCrashed    exitCode = 4 // a rule or the program panicked
-	// exitUnknown means that a question could not be answered. The process exits with the same code
-	// as for exitUnreadable, but only if no other code applies.
+	// exitUnknown means that the command could not answer the user's question. It has the lowest
+	// precedence of all nonzero codes. If it is still the code at the end of the run, the process
+	// exits with exitUnreadable.
 	exitUnknown exitCode = -1
 )
 

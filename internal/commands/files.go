@@ -193,8 +193,8 @@ func statExisting(dir string, names []string) (files []fs.FileInfo) {
 	return files
 }
 
-// splitLooseCaptures returns captures, with each capture of several loose files replaced by its
-// parts.
+// splitLooseCaptures returns the given captures, but splits each capture that consists of several
+// individual files into one CaptureRef for each file. See load.CaptureRef.Parts.
 func splitLooseCaptures(captures ...load.CaptureRef) (split []load.CaptureRef) {
 	for _, capture := range captures {
 		if capture.Parts == nil {

@@ -16,8 +16,9 @@ import (
 	"restate-lint/snapshots/dated"
 )
 
-// newProblems collects the errors and warnings of the reports that have no golden file yet, so that
-// each is printed once, however many captures have it. It keeps only text, and no report.
+// newProblems collects the errors and warnings of the captures that have no golden file yet. A
+// problem that occurs in several captures is then printed only once. newProblems keeps only the
+// text to print, not the reports.
 type newProblems struct {
 	style   page.Options
 	entries []*newProblem
@@ -28,9 +29,10 @@ type newProblems struct {
 	captures          int // the number of calls of add, with or without a golden file
 }
 
-// A problemKey identifies an entry of newProblems. findings encodes the severity and the
-// fingerprints of the problem's findings. scope is the problem's title, or the name of the series
-// or capture.
+// A problemKey identifies an entry of newProblems. The field findings encodes the severity of the
+// problem and the fingerprints of its findings. In newProblems.byTitle, the field scope is the
+// problem's title. In newProblems.bySeries, it is the name of the capture, with any date replaced
+// by a placeholder (see dated.Name.Series).
 type problemKey struct{ findings, scope string }
 
 // A newProblem is one problem with the names of all captures that have it. Its text is rendered for
@@ -52,8 +54,9 @@ func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *
 	return problems
 }
 
-// add collects the unsuppressed errors and warnings of c, and its prohibition. If the capture
-// already has a golden file, add only counts it.
+// add collects the unsuppressed errors and warnings of the capture in c, along with its
+// "Meanwhile:" text, which tells the operator what not to do. If the capture already has a golden
+// file, add only increments n.captures.
 func (n *newProblems) add(c *golden.Comparison) {
 	n.captures++
 	if c.Difference == nil || !c.IsNewReport {
@@ -105,7 +108,7 @@ func (n *newProblems) render(problem *analyze.Problem, dir string) string {
 	}))
 }
 
-// findingsHeading introduces the problems of new reports that have not been accepted.
+// findingsHeading is the heading above the problems of captures that have no golden file yet.
 const findingsHeading = "Findings without a golden file"
 
 // acceptedHeading introduces the problems of new reports that were written.
@@ -118,8 +121,9 @@ func (n *newProblems) withoutProhibitions() *newProblems {
 	return &problems
 }
 
-// formatAccepted returns the section that lists the problems of newly written golden files,
-// followed by a pointer to their repair. It returns "" if there are no problems.
+// formatAccepted returns the section that lists the problems recorded in newly written golden
+// files, followed by a sentence on how to get the steps of the repair. It returns "" if there are
+// no problems.
 func (n *newProblems) formatAccepted() string {
 	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
 	section := n.format(acceptedHeading)

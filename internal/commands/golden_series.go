@@ -10,8 +10,9 @@ import (
 )
 
 // seriesChanges lets the text output of "golden check" print each change in a dated series only
-// once. Without it, a change would be repeated for every later capture, since those differ from the
-// golden file too.
+// once. A dated series consists of captures whose names differ only in a date, such as daily
+// exports. Without this type, a change would be repeated for every later capture, since those
+// differ from the golden file too.
 type seriesChanges struct {
 	// latest maps the path of each golden file to the most recent comparison with that file.
 	latest map[string]*golden.Comparison
@@ -21,9 +22,12 @@ type seriesChanges struct {
 	further map[string]*golden.Comparison
 }
 
-// add records the next capture of a dated series. stored is its comparison with the golden file on
-// disk, and rebased is the result of goldenRun.rebase for it. add applies filter to a copy of
-// rebased, and modifies neither comparison. The caller must apply filter to stored.
+// add records the next capture of a dated series. The argument stored compares the capture with the
+// golden file on disk. The argument rebased compares it as if the earlier captures had been
+// accepted (see goldenRun.rebase).
+//
+// add modifies neither comparison: it applies the given filter only to its own copy of rebased. The
+// caller must apply the filter to stored.
 func (s seriesChanges) add(stored, rebased *golden.Comparison, filter golden.ChangeFilter) {
 	if previous := s.latest[stored.Golden]; previous != nil && previous.State == golden.Different {
 		d := *rebased.Difference

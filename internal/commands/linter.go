@@ -36,15 +36,16 @@ type commandLinter struct {
 	bundledNotices []analyze.ConfigNotice
 }
 
-// newLinter returns a linter that applies the flags, and is configured for captures.
+// newLinter returns a linter that follows the command-line flags, and has loaded the configuration
+// for each of the given captures.
 func (inv *invocation) newLinter(captures []load.CaptureRef) (*commandLinter, error) {
 	l := &linter.Linter{SelectRules: inv.selectedRules, DeferPositions: true}
 	return &commandLinter{Linter: l, inv: inv, captures: captures}, inv.configureAll(l, captures)
 }
 
 // configureAll applies --config and --no-config to l, and loads the configuration for each of the
-// captures. The error lists the mistakes in all configuration files. If the files are valid, it is
-// the first error in the selection of rules, if any.
+// captures. If any configuration files are invalid, it returns an error that lists the mistakes in
+// all of them. Otherwise it returns the first error that occurred in selecting the rules, or nil.
 func (inv *invocation) configureAll(l *linter.Linter, captures []load.CaptureRef) error {
 	explicitPath := inv.String("config")
 	if inv.IsSet("config") && inv.Bool("no-config") {

@@ -33,8 +33,9 @@ func newFormatFlag(formats []format.Format) cli.Flag {
 	}}
 }
 
-// formatFlags returns own, followed by the flags of every command that prints a result: --format,
-// --output, --quiet and --color. parseOutputs interprets the first two.
+// formatFlags returns the flags of a command that prints a result in one of the given formats. They
+// are the command's own flags, followed by --format, --output, --quiet and --color. parseOutputs
+// interprets --format and --output.
 func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
 	output := &cli.StringSliceFlag{
 		Name:    "output",
@@ -45,12 +46,13 @@ func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
 	return append(own, newFormatFlag(formats), output, quietFlag(), colorFlag())
 }
 
-// answerFlags returns own, followed by the output flags of a command whose result is a page.Answer,
-// such as whatif or diff. Its --format accepts all of format.AnswerFormats.
+// answerFlags returns the flags of a command whose result is a page.Answer, such as whatif or diff.
+// They are the command's own flags, followed by the output flags (see formatFlags). --format
+// accepts all of format.AnswerFormats.
 func answerFlags(own ...cli.Flag) []cli.Flag { return formatFlags(format.AnswerFormats(), own...) }
 
-// textAnd returns the formats of a command that supports only text and one other format, the one of
-// format.AnswerFormats with the given name.
+// textAnd returns two of format.AnswerFormats: text, and the format with the given name. It is for
+// commands that support only these two.
 func textAnd(name string) []format.Format {
 	isWanted := func(f format.Format) bool { return f.Name == "text" || f.Name == name }
 	return lists.Filter(format.AnswerFormats(), isWanted)

@@ -80,7 +80,8 @@ func (p *progressLine) tick() {
 	}
 }
 
-// count records that processing has begun for done of the total captures.
+// count updates the two numbers in the line's text "120 of 600 captures". The first argument is the
+// number of captures whose processing has begun.
 func (p *progressLine) count(done, total int) {
 	if p != nil {
 		p.mu.Lock()
