@@ -21,14 +21,17 @@ const (
 	// maxFleetRows is the number of rows after which the table omits captures that passed without
 	// an error.
 	maxFleetRows = 50
-	// maxCommentRows and maxCommentTableBytes limit the table in a comment, whatever it omits.
+	// maxCommentRows and maxCommentTableBytes limit the table of captures in output that will be
+	// posted as a comment, as on a pull request. Unlike maxFleetRows, they can also cut off captures
+	// that failed.
 	maxCommentRows       = 100
 	maxCommentTableBytes = 20_000
 	// maxNamesInSummary limits the captures that the last line names.
 	maxNamesInSummary = 5
 )
 
-// A fleetRow is what a report on several captures keeps of each. Its strings are sanitized.
+// A fleetRow summarizes one capture for the overview table in a report on several captures. Its
+// strings are sanitized.
 type fleetRow struct {
 	name   string
 	anchor string // of the report on an HTML page
@@ -84,8 +87,9 @@ func newFleetRow(result *diagnosis.Result) fleetRow {
 	return row
 }
 
-// describeCause returns what is wrong with result, or "" for an all-clear. It adds the outcome and
-// its reason unless the other columns imply them.
+// describeCause returns the text for the table cell that says what is wrong with a capture, or ""
+// if nothing is. If the capture failed or was not checked, the text also says so and gives the
+// reason, unless the other columns already imply that.
 func describeCause(result *diagnosis.Result) string {
 	cause := wording.If(result.Verdict.Severity > 0, result.Verdict.Cause)
 	switch stated := result.Prohibitions.Stated(); {
@@ -230,8 +234,9 @@ func addFleetTable(p *page.Page, runs []fleetRun) {
 	}
 }
 
-// selectForComment reports for each line of the table whether it fits into a comment, as on a pull
-// request. The older captures of a dated series get only the room that the other lines leave.
+// selectForComment reports for each line of the table whether it fits into the size limits of a
+// posted comment, as on a pull request. Lines for the older captures of a dated series (see
+// fleetRun) have the lowest priority: they get only the room that the other lines leave.
 func selectForComment(runs []fleetRun) []bool {
 	fits := make([]bool, len(runs))
 	var count, size int

@@ -10,7 +10,9 @@ import (
 	"restate-lint/snapshots/dated"
 )
 
-// A fleetRun is one line of the table: a capture, or equal neighbours in a dated series.
+// A fleetRun is one line in the overview table of a report on several captures. It stands for one
+// capture, or for consecutive captures of a dated series whose lines would look the same. A dated
+// series consists of captures whose names differ only in a date, such as daily exports.
 type fleetRun struct {
 	first, last *fleetRow
 	from, to    dated.Name // the dates of first and last
@@ -24,8 +26,10 @@ type fleetRun struct {
 	isOtherCluster, isOlder bool
 }
 
-// arrangeRows returns the lines of the table, the worst first. A dated series stays together in the
-// order of time, at the place of its worst capture. joinsEqual gives equal neighbours one line.
+// arrangeRows returns the lines of the overview table, the worst first. The captures of a dated
+// series (see fleetRun) stay together, oldest first, and the worst of them determines where the
+// series goes. If joinsEqual is set, consecutive captures of a series share one line if their lines
+// would look the same.
 func arrangeRows(rows []fleetRow, joinsEqual bool) []fleetRun {
 	slices.SortFunc(rows, worstFirst)
 	var groups [][]fleetRun
@@ -48,8 +52,9 @@ func arrangeRows(rows []fleetRow, joinsEqual bool) []fleetRun {
 	return slices.Concat(groups...)
 }
 
-// arrangeSeries returns the table lines for the captures of one dated series, oldest first. If
-// joinsEqual is set, equal neighbours share one line.
+// arrangeSeries returns the table lines for the captures of one dated series (see fleetRun), oldest
+// first. If joinsEqual is set, consecutive captures share one line if their lines would look the
+// same.
 func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
 	slices.SortFunc(captures, func(a, b fleetRun) int {
 		return cmp.Or(a.from.Time.Compare(b.from.Time), cmp.Compare(a.first.name, b.first.name))
@@ -70,7 +75,9 @@ func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
 	return runs
 }
 
-// markDiscontinuities sets isOtherCluster and isOlder in captures, which are in the order of time.
+// markDiscontinuities marks each capture of a series that does not continue the earlier ones. It
+// sets isOtherCluster if the capture comes from a different cluster, and isOlder if its metadata is
+// older than theirs. The captures must be sorted by time.
 func markDiscontinuities(captures []fleetRun) {
 	var lineage statediff.Lineage
 	for i := range captures {
@@ -87,8 +94,9 @@ func (run fleetRun) looksLike(previous fleetRun) bool {
 	return !run.isOlder && run.first.withoutName() == previous.first.withoutName()
 }
 
-// withoutName returns what must be equal in rows that are joined: the cluster, and what the other
-// columns show.
+// withoutName returns a copy of the row without the capture's name, and without the other fields
+// that may differ between captures that share a table line. Comparing two such copies tells whether
+// the rows describe the same cluster and would look the same.
 func (row fleetRow) withoutName() fleetRow {
 	row.name = ""
 	row.anchor = ""
@@ -117,7 +125,8 @@ func (run fleetRun) label() string {
 	return run.first.name + " to " + end + wording.Parenthesize(remark)
 }
 
-// historyHint returns a sentence that points to timeline if runs has a dated series, or else "".
+// historyHint returns a sentence that recommends the timeline command if the table contains a dated
+// series (see fleetRun). Otherwise it returns "".
 func historyHint(runs []fleetRun) string {
 	hasSeries := slices.ContainsFunc(runs, func(run fleetRun) bool { return run.isInSeries })
 	return wording.If(hasSeries, "For what changed and when, run restate-lint timeline on the same captures.")

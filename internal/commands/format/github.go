@@ -30,8 +30,9 @@ type githubLine struct {
 	text     string
 }
 
-// githubUrgencies rank the cluster status and outages above read errors, because one truncated
-// archive can use up all ten annotations.
+// githubUrgencies orders annotations of equal severity by the kind of their note, the highest
+// number first. GitHub shows only ten annotations of each severity, and the read errors of one
+// truncated archive could use up all ten. So the cluster status and outages rank above read errors.
 var githubUrgencies = map[noteKind]int{
 	statusNote:     outageUrgency + 1,
 	unreadableNote: 1,
@@ -70,7 +71,9 @@ func githubLocation(result *diagnosis.Result, at text.Position) string {
 	return location
 }
 
-// githubLines returns a line for each note and for each visible problem of one capture.
+// githubLines returns the lines that one capture adds to the log of a GitHub workflow. There is one
+// for each visible problem, and one for each captureNote, except that rules which lacked input are
+// normally not listed (see listsUndecidedRules).
 func githubLines(options Options, result *diagnosis.Result, notes []captureNote) (all []githubLine) {
 	annotate := func(severity lint.Severity, urgency int, at text.Position, title string, lines ...string) {
 		command := githubCommand(githubCommands[severity], githubLocation(result, at), title, lines...)

@@ -12,9 +12,10 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// gitlabFormat writes a GitLab code quality report. GitLab compares fingerprints with the target
-// branch and considers absent issues fixed, so a capture that was not checked is an issue. The
-// effects of a problem are part of the issue of its cause.
+// gitlabFormat writes a GitLab code quality report, which is a list of issues. GitLab compares that
+// list with the one of the target branch, by fingerprint, and treats an issue that has disappeared
+// as fixed. A capture that could not be checked therefore gets an issue of its own. A finding that
+// results from another finding gets no issue, and is described in the issue of its cause.
 var gitlabFormat = Format{
 	Name:        "gitlab",
 	Usage:       "GitLab's code quality report",

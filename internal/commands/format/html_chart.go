@@ -194,8 +194,9 @@ func (c *timelineChart) plainMark(class, title string, from, to timeline.Time) l
 	return laneMark{Class: class, Title: title, From: c.offsetOf(from), Width: c.offsetOf(to) - c.offsetOf(from)}
 }
 
-// newMark returns a mark with a duration label. A zero to means that the interval has not ended.
-// atLeast means that the duration is a lower bound.
+// newMark returns a mark for the interval between the two given times, labelled with its duration.
+// An end time of zero means that the interval has not ended. atLeast means that the duration is a
+// lower bound.
 func (c *timelineChart) newMark(class, description string, from, to timeline.Time, atLeast bool) laneMark {
 	mark := c.plainMark(class, "", from, cmp.Or(to, c.To))
 	mark.DurationLabel = durationLabel(to-from, atLeast)
@@ -240,8 +241,8 @@ func (c *timelineChart) newMarks(class, description string, intervals []timeline
 	return marks
 }
 
-// addLane appends lane with the given marks, and fills the gaps between them with the lane's
-// background class, starting at since.
+// addLane adds a row to the chart, and draws the given marks in it. From the given time onwards, it
+// fills the gaps between the marks with the background style of the row.
 func (c *timelineChart) addLane(lane chartLane, since timeline.Time, marks []laneMark) {
 	lane.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
@@ -291,8 +292,10 @@ type partitionGroup struct {
 
 func partitionID(p timeline.Partition) cluster.PartitionID { return p.ID }
 
-// groupPartitions returns a group for each partition. Above maxPartitionLanes, partitions that were
-// unavailable at the same times share a group, and the last group takes all that remain.
+// groupPartitions assigns the partitions to the rows of the chart, and returns one group for each
+// row. Normally each partition has its own row. If there are more than maxPartitionLanes
+// partitions, those that were unavailable at the same times share a row. If that still gives too
+// many rows, the last allowed row takes all the remaining partitions.
 func (c *timelineChart) groupPartitions() []*partitionGroup {
 	if len(c.Partitions) <= maxPartitionLanes {
 		return lists.Map(lists.GroupBy(c.Partitions, partitionID), c.newPartitionGroup)
@@ -359,8 +362,9 @@ func (c *timelineChart) addPartitionLanes() {
 	}
 }
 
-// withCapturedOutages returns marks with a narrow mark appended for each capture in which any of
-// the given partitions is unavailable. It adds no mark where a bar already covers that time.
+// withCapturedOutages appends to the given marks the outages that captures show, and returns the
+// result. It appends a narrow mark at the time of each capture in which any of the given partitions
+// is unavailable, unless a bar already covers that time.
 func (c *timelineChart) withCapturedOutages(marks []laneMark, ids []cluster.PartitionID) []laneMark {
 	for _, at := range c.CapturedUnavailable(ids) {
 		from := min(c.offsetOf(at), 100-tickWidth)
@@ -515,8 +519,9 @@ var tickIntervals = []time.Duration{
 
 const targetTickCount = 6
 
-// tickInterval returns the shortest interval that fits into length fewer than targetTickCount
-// times, or else the longest.
+// tickInterval chooses the distance between the labels of a time axis of the given length. It
+// returns the shortest of tickIntervals that divides the axis into fewer than targetTickCount
+// steps. If none does, it returns the longest.
 func tickInterval(length time.Duration) time.Duration {
 	for _, interval := range tickIntervals {
 		if length/interval < targetTickCount {

@@ -11,12 +11,14 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// maxErrorLanes limits the lanes of errors. The last one takes all that remain.
+// maxErrorLanes limits the rows of the chart that show errors. If there are more errors, the last
+// row shows all the remaining ones.
 const maxErrorLanes = 8
 
-// addCaptureLanes adds a lane for each distinct error that the captures contain, and a last lane
-// for the time that the captures cover. The worst root causes come first, and their effects last.
-// If there are more than maxErrorLanes errors, the remaining ones share a lane.
+// addCaptureLanes adds a row to the chart for each distinct error in the captures. Root causes come
+// first, the worst at the top, followed by the errors that result from them. If there are more than
+// maxErrorLanes errors, the last of these rows shows all the remaining ones. A final row shows
+// which times the captures cover.
 func (c *timelineChart) addCaptureLanes() {
 	causes, effects := lists.Split(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) == 0 })
 	groups := lists.GroupBy(append(causes, effects...), func(p *timeline.ErrorPeriod) string { return p.Fingerprint })
@@ -97,7 +99,8 @@ func (c *timelineChart) addCoverageLane() {
 	c.Lanes = append(c.Lanes, lane)
 }
 
-// between returns a mark without a label, or none if the chart has no time between from and to.
+// between returns a list with one unlabelled mark for the interval between the two given times. It
+// returns nil if that mark would have no width in the chart.
 func (c *timelineChart) between(class, title string, from, to timeline.Time) []laneMark {
 	if mark := c.plainMark(class, title, from, to); mark.Width > 0 {
 		return []laneMark{mark}

@@ -45,8 +45,8 @@ type htmlNode struct {
 	NeededBy map[cluster.LogID]bool
 }
 
-// logsByAbsentMember returns the logs that the findings of result list for each absent nodeset
-// member.
+// logsByAbsentMember maps each absent nodeset member to the set of logs in which it affects
+// segments, according to the unsuppressed findings of result.
 func logsByAbsentMember(result *diagnosis.Result) map[cluster.NodeID]map[cluster.LogID]bool {
 	logs := make(map[cluster.NodeID]map[cluster.LogID]bool)
 	for f := range result.Unsuppressed {

@@ -96,8 +96,9 @@ func (s *junitSuite) add(test junitCase) {
 	s.Cases = append(s.Cases, test)
 }
 
-// junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
-// problem that fails the capture. The rule's other findings go to system-out.
+// junitRuleCase returns the JUnit test case for one rule. The test fails if the rule reported the
+// root cause of a problem that is severe enough to fail the capture. Findings of the rule that are
+// not part of that failure are written to the test's system-out element.
 func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult) junitCase {
 	test := junitCase{Class: junitClassEscaper.Replace(result.Name.String()), Name: rule.Rule}
 	problem := lists.FindFirst(result.Problems, func(p *analyze.Problem) bool { return p.Rule() == rule.Rule })

@@ -47,8 +47,10 @@ type captureNote struct {
 	text     string
 }
 
-// isResult reports whether the note belongs among the findings of result. Of the verdicts, only
-// those on an outage or an unknown status do, because findings already cover the other cases.
+// isResult reports whether the note should be listed together with the findings of result. A note
+// without a severity never is. The note on the cluster's status is listed only if the cluster has
+// an outage or its status is unknown, because findings already cover the other cases. All other
+// notes are listed.
 func (n captureNote) isResult(result *diagnosis.Result) bool {
 	if n.severity == 0 {
 		return false
@@ -59,8 +61,10 @@ func (n captureNote) isResult(result *diagnosis.Result) bool {
 	return result.Health.Service == health.Outage || result.Health.Service == health.ServiceUnknown
 }
 
-// captureNotes returns the notes for result: the verdict first, then the outcome, crashed rules,
-// gaps and undecided rules.
+// captureNotes returns what CI formats report about a capture apart from its findings. The first
+// note is the verdict on the cluster's status. The following ones cover why the capture failed or
+// was not checked (see outcomeNotes), crashed rules, missing or unreadable documents, and the rules
+// that lacked a document.
 func captureNotes(result *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(result.Health)
@@ -117,8 +121,9 @@ func mistakeNotes(result *diagnosis.Result) (notes []captureNote) {
 	return notes
 }
 
-// gapNotes returns a note for each unexpected gap in a file. Consecutive gaps of one source share a
-// note.
+// gapNotes returns a note for each document that a file of the capture should supply, but that is
+// missing or unreadable. It skips the documents that even a healthy cluster may lack (see
+// report.IsExpectedGap). Consecutive entries for the same document and file share a note.
 func gapNotes(gaps []analyze.ListedGap) (notes []captureNote) {
 	for _, gap := range gaps {
 		name := report.FormatGapSource(gap)
@@ -146,8 +151,9 @@ func gapNotes(gaps []analyze.ListedGap) (notes []captureNote) {
 	return notes
 }
 
-// outcomeNotes returns an error for the outcome of result, unless the capture passed, or the errors
-// for its problems state the whole outcome.
+// outcomeNotes returns a note with the severity Error that explains why the capture failed or was
+// not checked. It returns nil if the capture passed. It also returns nil if the capture was checked
+// completely and failed because of a problem or an outage, since those are reported separately.
 func outcomeNotes(result *diagnosis.Result) []captureNote {
 	kind := notCheckedNote
 	if result.Outcome.IsComplete() {

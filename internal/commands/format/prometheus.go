@@ -38,7 +38,8 @@ type sample struct {
 	value  int64
 }
 
-// outcomeGauges is the number of leading gauges that even an unreadable capture has.
+// outcomeGauges is the number of entries at the start of the list gauges that are written for every
+// capture, even for an unreadable one.
 const outcomeGauges = 2
 
 var gauges = []gauge{
@@ -99,7 +100,8 @@ func nodeSamples(result *diagnosis.Result) (samples []sample) {
 	return samples
 }
 
-// stateSamples returns a sample for each of states, which is 1 for current and 0 for the others.
+// stateSamples returns one sample for each of the given states. The sample for the current state
+// has the value 1, and the others have 0.
 func stateSamples[State ~string](current State, states ...State) (samples []sample) {
 	for _, state := range states {
 		s := sample{labels: []string{"state", string(state)}}
@@ -169,8 +171,9 @@ func prometheusSamples(_ Options, result *diagnosis.Result, _ []captureNote) []c
 	return []captureSamples{all}
 }
 
-// writePrometheus writes each gauge once, with the samples of all captures. Only a report on
-// several captures has the label capture: file names often change from one run to the next.
+// writePrometheus writes each gauge once, with the samples of all captures. The samples carry the
+// label "capture" only in a report on several captures, because the names of captures come from
+// file names, which often change from one run to the next.
 func writePrometheus(w io.Writer, _ Options, captures []captureSamples, _ *report.Tally) error {
 	var out strings.Builder
 	for i, g := range gauges {
