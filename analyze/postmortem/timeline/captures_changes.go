@@ -85,8 +85,10 @@ func (p pair) reliesOnModifiedAt() bool {
 	return p.window().length()-p.nodesWindow().length() > 10*minute
 }
 
-// findingsWindow returns when a finding changed. That is the time of the nodes configuration if the
-// rules saw nothing else that differs.
+// findingsWindow returns the bounds of the time at which a finding changed between the two
+// observations. Normally that is the time between them. If both contain only metadata, and only the
+// version of the nodes configuration differs, it is the time at which that configuration changed
+// (see nodesWindow).
 func (p pair) findingsWindow() Window {
 	hasOtherEvidence := func(o *observation) bool {
 		origin := &o.Snapshot.Origin
@@ -120,7 +122,8 @@ var (
 
 func factOf(e *statediff.Event) fact { return fact{e.Kind, e.Fact} }
 
-// changeKinds has the Event.Kind for the change of a fact, unless that is kindChanged.
+// changeKinds maps a fact, such as the leader of a partition, to the Event.Kind that reports its
+// change. Facts that are not listed get kindChanged.
 var changeKinds = map[fact]string{
 	nodeExistence:  kindJoined,
 	nodeGeneration: kindStarted,
@@ -131,7 +134,8 @@ var changeKinds = map[fact]string{
 	partitionReplicas: "replicas-changed",
 }
 
-// documentOf returns the metadata key of the one document that has the change, or else "".
+// documentOf returns the metadata key of the document in which the given change happened, such as
+// "nodes_config". It returns "" if the change does not belong to exactly one document.
 func documentOf(change *statediff.Event) string {
 	changed := factOf(change)
 	isInEpoch := changed == partitionLeader || changed == partitionReplicas
@@ -146,8 +150,9 @@ func documentOf(change *statediff.Event) string {
 	return ""
 }
 
-// windowOf returns when a change between two consecutive captures happened. If its document
-// advanced by exactly one version, the server logs may have the exact time of that version.
+// windowOf returns the bounds of the time at which change happened between two consecutive
+// captures. If the changed document advanced by exactly one version, the server logs may contain
+// the exact time of that version.
 func (h *historian) windowOf(captures *step, change *statediff.Event) Window {
 	key := documentOf(change)
 	if key == string(documents.NodesConfig) {
@@ -213,7 +218,8 @@ func (s step) keeping(isWanted func(*statediff.Event) bool) *step {
 	return &s
 }
 
-// changesOf returns an event for each change of a step, apart from continuous progress.
+// changesOf returns the events for the changes between the two observations of diff. It omits
+// continuous progress, and the changes that addStoreHistory or addRewind reports.
 func (h *historian) changesOf(diff *step) (events []Event) {
 	for i := range diff.Events {
 		change := &diff.Events[i]
@@ -338,9 +344,9 @@ type errorState struct {
 // about its subject, such as a node.
 type claims map[string]lint.Set
 
-// predicateOf returns the key under which record is stored in claims. All findings about an absent
-// member share the key "". If a disabled member is later removed, its error therefore does not
-// count as changed, and the removal is an event of its own.
+// predicateOf returns the key under which the given finding is stored in a claims map. All findings
+// about an absent nodeset member share the key "". So if a disabled member is later removed, its
+// error does not count as changed. The removal is reported as an event of its own.
 func (o *observation) predicateOf(record shownError) string {
 	if record.IsAboutAbsentMember() {
 		return ""
@@ -356,9 +362,10 @@ func (c claims) add(now *observation, records []shownError) {
 	}
 }
 
-// lacking returns the given findings of now that state something which c does not contain: a new
-// predicate, or a known one for further segments, logs or partitions. Findings that only a
-// comparison of two captures shows are never returned.
+// lacking returns those of records that state something which c does not contain yet: a new
+// predicate, or a known predicate for further segments, logs or partitions. records must be
+// findings of the observation now. A finding that results from comparing two captures is never
+// returned.
 func (c claims) lacking(now *observation, records []shownError) []shownError {
 	return lists.Filter(records, func(record shownError) bool {
 		known, isKnown := c[now.predicateOf(record)]
@@ -375,9 +382,9 @@ func (o *observation) titleOf(records []shownError) string {
 	return o.FullTitleOf(lists.Map(records, func(r shownError) *lint.Finding { return r.Finding }))
 }
 
-// addChange returns an "error changed" event if the error p has grown or worsened in now, and
-// records the change in p. records are the findings of p in now. The result is nil if they state
-// nothing new, so an error that only shrinks produces no event.
+// addChange returns an "error changed" event if the error p has grown or worsened, and records the
+// change in p. records are the findings of that error in the current observation, now. The result
+// is nil if they state nothing new, so an error that only shrinks produces no event.
 func (h *historian) addChange(p *ErrorPeriod, now *observation, records []shownError) []Event {
 	news := p.told.lacking(now, records)
 	if len(news) == 0 {

@@ -25,7 +25,9 @@ const (
 	Resolved    Ending = "resolved"     // in any other way
 )
 
-// addSealedSegments returns an event if further segments of the error were sealed as empty.
+// addSealedSegments checks whether diff shows that further segments of the error p were sealed as
+// empty, which may lose records. If so, it adds them to p.sealed and p.SealedEmpty, and returns an
+// event. Otherwise it returns nil.
 func (p *ErrorPeriod) addSealedSegments(diff *step) []Event {
 	change := diff.change(p, statediff.FindingSealedEmpty)
 	if change == nil {
@@ -41,10 +43,10 @@ func (p *ErrorPeriod) addSealedSegments(diff *step) []Event {
 	return []Event{e}
 }
 
-// end handles an open error that now no longer reports. If now proves that the error is over, end
-// closes the period and returns an "error ended" event. Otherwise it returns nil, and may mark the
-// period as Undecided. changes are the events of the other changes in now, which may explain the
-// end.
+// end handles an open error that is missing from the current observation, now. If that observation
+// proves that the error is over, end closes the period and returns an "error ended" event.
+// Otherwise it returns nil, and may mark the period as Undecided. changes are the events of the
+// other changes in the observation, which may explain the end.
 func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) []Event {
 	captures := pair{period.last, now}
 	doubts := lists.Map(period.sightings, func(o *observation) statediff.Doubt {
@@ -115,9 +117,9 @@ func (p *ErrorPeriod) dateTrim() {
 	}
 }
 
-// setEnding sets p.Ending and p.Resolution for an error that ended between the two given captures.
-// isTrimmed is true if a trim ended the error. The trim may have happened before the first capture,
-// so p.Ended is then adjusted too.
+// setEnding sets p.Ending and p.Resolution for an error whose end the second of the given captures
+// shows. isTrimmed is true if a trim ended the error. In that case setEnding also adjusts p.Ended,
+// because the trim may have happened even before the first of the two captures.
 func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) {
 	if isTrimmed {
 		p.dateTrim()
@@ -188,7 +190,8 @@ func (s *step) doubtAboutEnd(p *ErrorPeriod) statediff.Doubt {
 	return statediff.DoubtAboutError(changes)
 }
 
-// hasTrimmed reports whether there are segments, and all of them precede the start of their chains.
+// hasTrimmed reports whether all the given segments have been trimmed from the log metadata in o,
+// so that their logs begin with later segments. It returns false for an empty set.
 func (o *observation) hasTrimmed(segments lint.Set) bool {
 	return !segments.IsZero() && lists.All(segments.Ranges, func(r lint.Range) bool {
 		log := o.state.Chains[r.Log]
@@ -196,7 +199,8 @@ func (o *observation) hasTrimmed(segments lint.Set) bool {
 	})
 }
 
-// hasOpen reports whether one of segments is open and has an absent member.
+// hasOpen reports whether o shows one of the given segments as open, and with an absent node in its
+// nodeset.
 func (o *observation) hasOpen(segments lint.Set) bool {
 	for id := range o.state.OpenSegments {
 		if hasSegment(segments, id) {

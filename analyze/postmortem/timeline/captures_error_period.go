@@ -108,9 +108,10 @@ func (p *ErrorPeriod) newEvent(when Window, kind, description string) Event {
 // or from the comparison of that capture with an earlier one.
 type shownError = statediff.FindingChange
 
-// errorsOf returns the error findings of now, including those that only a comparison with an
-// earlier capture shows. It omits errors about a damaged export, and errors that have ended and
-// that now cannot reopen (see canReopen).
+// errorsOf returns the findings with the severity error in the observation now, including those
+// that result from a comparison with an earlier capture. It omits errors about a damaged export. It
+// also omits an error that has ended, unless the observation is good evidence of its return (see
+// canReopen).
 func (h *historian) errorsOf(now *observation) []shownError {
 	shown := lists.Map(now.state.Findings, func(r statediff.Record) shownError { return shownError{Record: r} })
 	return lists.Filter(append(shown, h.comparedFindings(now)...), func(r shownError) bool {
@@ -122,9 +123,12 @@ func (h *historian) errorsOf(now *observation) []shownError {
 	})
 }
 
-// comparedFindings returns the findings that appear only when now is compared with an earlier
-// capture. Two captures that were both taken after such a fault do not reveal it. So for each open
-// error of this kind, now is also compared with the error's baseline, the last capture before it.
+// comparedFindings returns the findings that result from comparing the observation now with an
+// earlier capture, and that no single capture shows.
+//
+// Such a finding appears only if one capture was taken before the fault and one after it. So, in
+// addition to the previous observation, the comparison uses the baseline of each open error of this
+// kind, which is the last capture before that error.
 func (h *historian) comparedFindings(now *observation) []shownError {
 	if now.isStale() {
 		return nil
@@ -143,11 +147,12 @@ func (h *historian) comparedFindings(now *observation) []shownError {
 	return compared.Findings
 }
 
-// canReopen reports whether now is good evidence that an error or an incident has returned after
-// its end. isAboutData is true for an error about the safety of data.
+// canReopen reports whether the observation now is good evidence that an error or an incident has
+// returned after its end. isAboutData is true for an error about the safety of data.
 //
-// A capture with outdated metadata can reopen only other errors, and only if it has live state. An
-// export cannot reopen anything if the last full capture has the same versions of its documents.
+// A capture with outdated metadata is good evidence only if it has live state, and the error is not
+// about data. An export is no evidence if its documents have the same versions as those of the last
+// full capture.
 func (h *historian) canReopen(now *observation, isAboutData bool) bool {
 	if now.isStale() || now.lagsInLogs {
 		return !isAboutData && now.state.HasLiveState()
@@ -169,11 +174,12 @@ type currentErrors struct {
 	ofOutage []*ErrorPeriod
 }
 
-// followErrors begins, prolongs and ends the error periods according to the next observation. It
-// returns the errors that now shows, and the events of the errors that began, changed or ended.
+// followErrors begins, prolongs and ends the error periods according to the next observation, now.
+// It returns the errors in that observation, and the events of the errors that began, changed or
+// ended.
 //
-// changes are the events of the other changes in now. followErrors clears IsDetail in those that it
-// associates with the beginning or the end of an error.
+// changes are the events of the other changes in the observation. followErrors clears IsDetail in
+// those that it associates with the beginning or the end of an error.
 func (h *historian) followErrors(now *observation, changes []Event) (current currentErrors, events []Event) {
 	shown := lists.GroupBy(h.errorsOf(now), shownError.Identity)
 	isPresent := make(map[string]bool)
@@ -201,9 +207,9 @@ func (h *historian) followErrors(now *observation, changes []Event) (current cur
 	return h.assignToIncidents(now, slices.Concat(shown...)), events
 }
 
-// addPresent begins or prolongs the period of each error that now shows, and returns the events of
-// the new and the changed errors. Each element of shown lists the findings of one error. changes is
-// as for followErrors.
+// addPresent begins or prolongs the period of each error in the observation now, and returns the
+// events of the new and the changed errors. Each element of shown lists the findings of one error.
+// changes is as for followErrors.
 func (h *historian) addPresent(now *observation, shown [][]shownError, changes []Event) (events []Event) {
 	for _, records := range shown {
 		fingerprint := records[0].Identity()
@@ -229,9 +235,9 @@ func (h *historian) addPresent(now *observation, shown [][]shownError, changes [
 	return events
 }
 
-// assignToIncidents classifies each of the given errors of now as a part of the outage, as the
-// effect of another error, or as an incident of its own (ErrorPeriod.standsAlone). It returns the
-// periods of these errors.
+// assignToIncidents decides where each of the given errors of the observation now is reported: as a
+// part of the outage, as the effect of another error, or as an incident of its own
+// (ErrorPeriod.standsAlone). It returns the periods of these errors.
 func (h *historian) assignToIncidents(now *observation, errors []shownError) currentErrors {
 	current := currentErrors{byIdentity: make(map[string]*ErrorPeriod)}
 	periods := make(map[string]*ErrorPeriod) // by fingerprint
@@ -262,8 +268,8 @@ func (h *historian) assignToIncidents(now *observation, errors []shownError) cur
 	return current
 }
 
-// causesOfUnavailability returns the set of the fingerprints of all findings that directly cause an
-// error about availability. It considers only the given errors.
+// causesOfUnavailability finds the errors about availability among the given errors, and returns
+// the set of the fingerprints of their direct causes.
 func (o *observation) causesOfUnavailability(errors []shownError) map[string]bool {
 	causes := make(map[string]bool)
 	for _, shown := range errors {
@@ -276,9 +282,9 @@ func (o *observation) causesOfUnavailability(errors []shownError) map[string]boo
 	return causes
 }
 
-// accountableCauses returns the errors that cause p, and whose incidents can also represent p (see
-// accountsFor). causedBy lists the fingerprints of all causes of p, and periods maps fingerprints
-// to the current errors.
+// accountableCauses returns the errors that cause p, and in whose incidents p may be reported as an
+// effect (see accountsFor). causedBy lists the fingerprints of all causes of p, and periods maps
+// fingerprints to the current errors.
 func (p *ErrorPeriod) accountableCauses(causedBy []string, periods map[string]*ErrorPeriod) (causes []*ErrorPeriod) {
 	for _, fingerprint := range causedBy {
 		if cause := periods[fingerprint]; cause != nil && cause != p && cause.accountsFor(p) {
@@ -378,9 +384,12 @@ func (p *ErrorPeriod) dateBeginning(captures pair, record statediff.Record, chan
 	}
 }
 
-// addSighting adds now, which shows the error, to period.sightings, and drops the sightings that
-// now supersedes. If now lacks the evidence for a part of the error, the sightings stay as they
-// are, so that the end of the visible part does not count as the end of the whole error.
+// addSighting adds the observation now, which shows the error, to period.sightings: the captures
+// with which later ones are compared to detect the end of the error. It drops the sightings that
+// the new one supersedes.
+//
+// If the observation lacks the evidence for a part of the error, existing sightings stay as they
+// are. Otherwise the end of the visible part would count as the end of the whole error.
 func (h *historian) addSighting(period *ErrorPeriod, now *observation) {
 	isPartial := func(earlier *observation) bool {
 		doubt := statediff.DoubtAboutError(h.step(earlier, now).findings[period.Fingerprint])
@@ -396,7 +405,8 @@ func (h *historian) addSighting(period *ErrorPeriod, now *observation) {
 	period.sightings = append(period.sightings, now)
 }
 
-// hasGrown reports whether the error of p affects further segments, logs or partitions.
+// hasGrown reports whether the error p affects segments, logs or partitions in the later
+// observation of s that it did not affect in the earlier one.
 func (s *step) hasGrown(p *ErrorPeriod) bool {
 	return s.change(p, statediff.FindingNew) != nil || s.change(p, statediff.FindingNewlyVisible) != nil
 }
@@ -426,9 +436,9 @@ func (p pair) hadLeftEarlier(id cluster.NodeID) bool {
 	return was.Removed || stayedDisabled
 }
 
-// hasRegularMember reports whether, in o, the node of period is a member of one of the given
-// segments without causing a finding. If so, the error began or ended with a change of the nodes
-// configuration, and not with a change of the log metadata.
+// hasRegularMember reports whether o shows no finding for the error period, although the node that
+// the error is about is in the nodeset of one of the given segments. If so, the error began or
+// ended with a change of the nodes configuration, and not with a change of the log metadata.
 func (o *observation) hasRegularMember(period *ErrorPeriod, segments lint.Set) bool {
 	if o.findingOf(period) != nil {
 		return false
@@ -468,8 +478,9 @@ func markKeyChanges(changes []Event, matches func(*Event) bool) (titles []string
 	return titles
 }
 
-// prolong updates the period with record, one of its findings in the observation now. It extends
-// the affected segments, logs and partitions, and updates the Impact.
+// prolong extends the period p to the current observation, now. record is one of the findings of
+// the error in that observation. prolong updates the affected segments, logs and partitions of p,
+// and its Impact.
 func (p *ErrorPeriod) prolong(now *observation, record shownError) {
 	if p.last != now {
 		p.dateTrim()
@@ -514,7 +525,8 @@ func (o *observation) findingOf(period *ErrorPeriod) *statediff.Record {
 	return nil
 }
 
-// change returns the change of the given kind that the error of p has in the step, or nil.
+// change returns how the finding of the error p changed between the two observations of s, if it
+// had a change of the given kind. Otherwise it returns nil.
 func (s *step) change(p *ErrorPeriod, kind statediff.ChangeKind) *statediff.FindingChange {
 	for _, change := range s.findings[p.Fingerprint] {
 		if change.Kind == kind {
@@ -525,9 +537,11 @@ func (s *step) change(p *ErrorPeriod, kind statediff.ChangeKind) *statediff.Find
 }
 
 // foldEffects merges the event of each error into the event of the error that caused it, if both
-// happened between the same two captures. changes are the other events between these captures. A
-// change that says that a node went down is marked as repeated if the error node-dead reports the
-// same.
+// happened between the same two captures.
+//
+// changes are the other events between these captures. If one of them reports that a node went
+// down, and a new node-dead error reports the same, foldEffects marks the change as repeated so
+// that it is not printed.
 func foldEffects(errorEvents, changes []Event) {
 	type key struct {
 		isEnd       bool

@@ -219,8 +219,9 @@ func (h *historian) addSamples(samples []*Sample) {
 	}
 }
 
-// needsOnly reports whether s can be added before the next result of Series.Check arrives: either
-// checked is the result for its content, or s is unreadable and needs none.
+// needsOnly reports whether checked, a result of Series.Check, is all that is needed to add s to
+// the history. That is so if checked is the result for the content of s, or if s is unreadable and
+// needs no result.
 func (s *Sample) needsOnly(checked Checked) bool { return s.failure != "" || s.source == checked.Name }
 
 // addSample adds the next capture, as checked or as part of a gap.
@@ -299,8 +300,9 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 }
 
 // relate compares the metadata versions of sample with those of the earlier captures, and returns
-// the result. It also adds a discontinuity if the metadata store went back, or if sample contains
-// an outdated cached copy that the previous observation did not contain.
+// the result. It also adds a discontinuity in two cases: if the metadata store went back to older
+// versions, or if sample contains an outdated document from the cache of a node, and the previous
+// observation was not outdated in the same way.
 func (h *historian) relate(sample *Sample) statediff.Continuity {
 	stamp := sample.ownStamp()
 	continuity := h.lineage.Add(stamp)
@@ -324,12 +326,14 @@ func (h *historian) relate(sample *Sample) statediff.Continuity {
 // maxZoneOffset is the largest difference between a local time and UTC.
 const maxZoneOffset = 14 * hour
 
-// doubtOrder is called when the capture after contains older metadata than the capture before. It
-// records the harmless explanations that their names allow, in c.MayBeLocal and c.MayBeCopy. It
-// does not reorder the captures, because the restore may be real.
+// doubtOrder looks for a harmless explanation when a later capture (after) contains older metadata
+// than an earlier one (before). Judging by their names, a time may be local instead of UTC, or one
+// capture may be of a copy of the cluster. doubtOrder records that in c.MayBeLocal and c.MayBeCopy.
+// It does not reorder the captures, because the restore may be real.
 //
-// own is the last earlier capture with the same naming as after. before and own may be nil.
-// isRestore is true if the report presents the older metadata as a restore.
+// own is the last earlier capture whose name has the same form as the name of the later capture.
+// The parameters before and own may be nil. isRestore is true if the report presents the older
+// metadata as a restore.
 func (c *CaptureSummary) doubtOrder(before, after, own *Sample, isRestore bool) {
 	isFallInOwnSeries := own != nil && (own == before || after.hasOlderDocumentThan(own))
 	if before == nil || after.pattern != "" && isFallInOwnSeries {
@@ -349,10 +353,12 @@ func (c *CaptureSummary) doubtOrder(before, after, own *Sample, isRestore bool) 
 // forgetLostHistory discards what a restore has invalidated. restored is the first capture after
 // the restore.
 //
-// The restored cluster can reuse the index of a trimmed segment, so trimmed segments are forgotten,
-// except those that have an absent member in restored. The sightings of errors about availability
-// lose their versions, so that a later capture can end these errors even if its versions never
-// catch up.
+// The restored cluster can reuse the index of a trimmed segment. So h.trimmed keeps only the
+// segments that have an absent member in that capture.
+//
+// The versions of the restored cluster may never catch up with the old ones. So that a later
+// capture can still end an error about availability, forgetLostHistory clears the versions in the
+// full captures that showed the error (ErrorPeriod.sightings).
 func (h *historian) forgetLostHistory(restored *observation) {
 	h.trimmed = h.trimmed.Intersect(restored.state.AbsentMemberSegments())
 	for _, period := range h.open {
@@ -410,9 +416,10 @@ func (h *historian) recordRestarts(now *observation, changes []Event) {
 	}
 }
 
-// canBeBaseline reports whether now is compared with the previous observation, and then takes its
-// place. A stale capture is skipped, and so is an incomplete capture after a complete one. The
-// captures on either side are compared instead.
+// canBeBaseline reports whether the observation now should be compared with h.previous, and then
+// replace it. That is not so for a stale capture (see isStale), or for an incomplete capture after
+// a complete one. Such a capture is skipped, and the captures on either side of it are compared
+// instead.
 func (h *historian) canBeBaseline(now *observation) bool {
 	isLessComplete := h.previous.isChecked() && !now.isChecked()
 	return !now.isStale() && !isLessComplete
@@ -460,8 +467,8 @@ func (h *historian) lastFullCapture() *observation {
 	return h.lastWitness(func(o *observation) bool { return o.state.HasLiveState() })
 }
 
-// step returns the difference between two observations. It caches the result while after is being
-// added.
+// step returns the difference between two observations. The result is cached until the later
+// observation has been added to the history.
 func (h *historian) step(before, after *observation) *step {
 	key := pair{before, after}
 	if h.steps[key] == nil {
@@ -533,9 +540,9 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 // outdated.
 func (d *discontinuity) isRewind() bool { return len(d.rewound) > 0 || d.logged != "" }
 
-// dateByLogs looks in the server logs for the restore d, which the captures show. If it finds one
-// in the same time, it copies the exact time and the evidence to d, so that the restore is reported
-// only once. It returns d.
+// dateByLogs takes a restore d that the captures show, and looks for a restore at that time in the
+// server logs. If it finds one, it copies the exact time and the evidence to d, so that the restore
+// is reported only once. It returns d.
 func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	restores := h.logs.restores
 	if d.when.Latest != 0 { // captures without dates are ordered by their versions, which a restore confuses
@@ -550,9 +557,9 @@ func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	return d
 }
 
-// addRewind adds a discontinuity if some replicated logs went back between the previous observation
-// and now, and reports whether it did. It adds none if a lower metadata version has already
-// revealed a restore in that time.
+// addRewind adds a discontinuity if some of Restate's replicated logs went back to an earlier state
+// between the previous observation and the current one. It reports whether it added one. It adds
+// none if a lower metadata version has already revealed a restore in that time.
 func (h *historian) addRewind(now *observation) bool {
 	if h.previous == nil || h.lastRestore > h.previous.number || !h.canBeBaseline(now) {
 		return false
@@ -564,11 +571,13 @@ func (h *historian) addRewind(now *observation) bool {
 	return len(logs) > 0
 }
 
-// A versionRange is the first and the last version of a document in the history of the stores.
+// A versionRange is the oldest and the newest version of one document that addStoreHistory has
+// found.
 type versionRange struct{ first, last cluster.Version }
 
-// addStoreHistory adds the changes between the old values that copies of a metadata store retain.
-// Rules do not run on those values, because a store retains each document for a different time.
+// addStoreHistory adds events for past changes of the metadata. It finds them in captured databases
+// of the metadata store, which retain old versions of the documents. Rules do not run on those
+// versions, because a database retains each document for a different time.
 func (h *historian) addStoreHistory(samples []*Sample) {
 	var parts [][]stores.Value
 	for _, sample := range samples {
@@ -598,8 +607,8 @@ func (h *historian) addStoreHistory(samples []*Sample) {
 	}
 }
 
-// isInStoreHistory reports whether addStoreHistory has added the change of a step between
-// two captures.
+// isInStoreHistory reports whether addStoreHistory has already reported the given change, which is
+// one of the changes between the two captures of diff.
 func (h *historian) isInStoreHistory(diff *step, change *statediff.Event) bool {
 	key := documentOf(change)
 	stored, isStored := h.storedVersions[key]

@@ -33,8 +33,9 @@ func newObservation(result *analyze.Result, taken Window) *observation {
 	return o
 }
 
-// seenAt sets o.taken to the time of another capture with this content. If the modified_at of the
-// nodes configuration lies within that time, it becomes the lower bound.
+// seenAt updates o.taken when another capture with the same content is added. taken is the time of
+// that capture. If the modified_at of the nodes configuration lies within that time, it becomes the
+// lower bound of o.taken.
 func (o *observation) seenAt(taken Window) {
 	o.taken = Window{max(o.taken.Earliest, taken.Earliest), taken.Latest}
 	if modified := nodesModifiedAt(o.Snapshot); modified <= taken.interval().end() {
@@ -45,15 +46,15 @@ func (o *observation) seenAt(taken Window) {
 func (o *observation) isChecked() bool { return o != nil && o.state.Unchecked == nil }
 
 // isStale reports whether the capture contains outdated metadata: its versions are lower than those
-// of an earlier capture, but not because the metadata store was restored. A capture with lagsInLogs
-// is not stale.
+// of an earlier capture, but not because the metadata store was restored. If o.lagsInLogs is set,
+// the capture does not count as stale.
 func (o *observation) isStale() bool {
 	return o.continuity.IsOlder() && !o.continuity.Has(statediff.OlderInStore) && !o.lagsInLogs
 }
 
 // canEnd reports whether the observation is good enough to show that an error or an incident has
-// ended: it was checked completely, and its metadata is not older than before, apart from
-// lagsInLogs.
+// ended. It must have been checked completely. Its metadata must not be older than that of earlier
+// captures, unless o.lagsInLogs is set.
 func (o *observation) canEnd() bool {
 	return o.isChecked() && (!o.continuity.IsOlder() || o.lagsInLogs)
 }

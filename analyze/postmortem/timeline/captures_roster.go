@@ -32,8 +32,8 @@ func (l rosterList) around(at Time) []roster {
 	return l[max(0, i-1):min(len(l), i+1)]
 }
 
-// rememberMembership records the nodes of now and its number of partitions, for the analysis of the
-// server logs.
+// rememberMembership records the nodes and the number of partitions that the given observation
+// shows, for the analysis of the server logs.
 func (h *historian) rememberMembership(now *observation) {
 	h.rememberNames(now.Snapshot)
 	h.rememberRemovals(now)
@@ -46,7 +46,9 @@ func registeredNodes(s *snapshots.Snapshot) []cluster.NodeID {
 	return snapshots.NodeIDs(s.Nodes.Registered(func(*snapshots.Node) bool { return true }))
 }
 
-// rememberRoster records the nodes of now, if there are server logs to interpret.
+// rememberRoster adds to h.rosters which nodes are registered, alive and dead in the given
+// observation. It does nothing if the input has no server logs, or if the observation was not
+// checked completely.
 func (h *historian) rememberRoster(now *observation) {
 	if h.logs.to == 0 || !now.isChecked() {
 		return
@@ -76,9 +78,9 @@ func (h *historian) rememberNames(s *snapshots.Snapshot) {
 	}
 }
 
-// rememberRemovals updates h.removedBy for the nodes that the server logs mention. It records the
-// time of now for a node that is newly removed, and deletes the entry of a node that is registered
-// again.
+// rememberRemovals updates h.removedBy for the nodes that the server logs mention. For a node that
+// the given observation is the first to show as removed, it records the time of that observation.
+// It deletes the entry of a node that is registered again.
 func (h *historian) rememberRemovals(now *observation) {
 	for id := range h.logs.byNode {
 		switch captured := now.Snapshot.Nodes.Get(id); {

@@ -126,8 +126,9 @@ func (c *content) sample(name string) *Sample {
 	return s
 }
 
-// ownStamp returns s.stamp, which samples with the same content share, adapted to this sample: with
-// its name and, for a retried export, its corrected time.
+// ownStamp returns a copy of s.stamp that contains the name of this sample and, for a retried
+// export, its corrected time. s.stamp itself cannot contain these, because all samples with the
+// same content share it.
 func (s *Sample) ownStamp() statediff.Stamp {
 	stamp := s.stamp
 	stamp.Capture = s.name
@@ -139,7 +140,8 @@ func (s *Sample) ownStamp() statediff.Stamp {
 
 func (s *Sample) isDated() bool { return s.taken.Earliest != 0 }
 
-// documentVersions has the versions of the nodes and of the logs, and the sum of all others.
+// documentVersions holds the version of the nodes configuration, the version of the log metadata,
+// and the sum of the versions of all other documents.
 type documentVersions struct{ nodes, logs, others uint64 }
 
 func versionsOf(s *snapshots.Snapshot) (versions documentVersions) {
@@ -292,9 +294,10 @@ func redateRetries(samples []*Sample) {
 	}
 }
 
-// lateRead estimates when the export s was really read, assuming that it was retried. That is after
-// its own modified_at, and after any full capture whose metadata lies between that of previous and
-// that of s. It is before the next capture with newer metadata.
+// lateRead estimates when the export s was really read, assuming that it was retried. The export
+// was read after the modified_at that it contains, and before the next capture with newer metadata.
+// It was also read after any full capture whose metadata is no older than that of the preceding
+// sample, and no newer than that of s.
 //
 // previous is the preceding sample, or nil, and later are the samples that follow s. The result is
 // zero if nothing gives a lower bound.
@@ -338,8 +341,9 @@ func (s *Sample) hasOlderDocumentThan(other *Sample) bool {
 }
 
 // wasReadBefore reports whether s and other overlap in time, and their versions show that s was
-// read first. A full capture reads its documents one after another, so each of the two can contain
-// one older document. The nodes configuration then decides: see observation.lagsInLogs.
+// read first. A full capture reads its documents one after another, so each of the two captures can
+// be ahead in a different document. In that case, the capture with the older nodes configuration
+// counts as first: see observation.lagsInLogs.
 func (s *Sample) wasReadBefore(other *Sample) bool {
 	ofOther := statediff.Relate(s.ownStamp(), other.ownStamp())
 	hasOnlyNewerLogs := ofOther.Has(statediff.OlderByOverlap) && s.stamp.Versions.Nodes < other.stamp.Versions.Nodes

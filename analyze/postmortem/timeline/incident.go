@@ -104,8 +104,8 @@ const sameMoment = 10 * second
 // p. If so, p is not known to be ongoing.
 //
 // For an outage, the input of a cluster that may have replaced this one counts too. After a
-// replacement, the servers no longer write to the logs of this cluster, so the end of these logs
-// does not show that the outage lasts.
+// replacement, the servers write only about the new cluster. So an outage at the end of the old
+// cluster's server logs need not be ongoing.
 func (t *Timeline) hasInputAfter(p *Period) bool {
 	if p.Impact == ImpactOutage && p.LastSeen != 0 && t.succeededAt > p.LastSeen {
 		return true
@@ -169,9 +169,10 @@ func addLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*
 	return incidents
 }
 
-// addLostDisks returns incidents with the given lostDisks, which the server logs show, appended. If
-// the captures already show a risk to data for the same node and time, it narrows the beginning of
-// that incident instead.
+// addLostDisks appends lostDisks to incidents, and returns the result. Each element of lostDisks is
+// an incident in which, according to the server logs, a node started without its data. If the
+// captures already show a risk to data for the same node and time, the element is not appended, and
+// only narrows the beginning of that risk.
 func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 	captured := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData })
 	for _, lost := range lostDisks {

@@ -199,9 +199,10 @@ func (f nodeFailures) areSequential() bool {
 	return false
 }
 
-// withPrecedingRestarts accounts for the nodes that the operator restarted just before failures. If
-// failures continue a rolling restart, it prepends those nodes. meanwhile is a phrase about another
-// restart that was still in progress at the last failure, or "".
+// withPrecedingRestarts looks for nodes that the operator restarted just before the given failures.
+// If the failures continue a rolling restart, extended begins with the downtimes of those nodes,
+// and otherwise it equals failures. If another restart was still in progress at the last failure,
+// meanwhile is a phrase such as " while n2 restarted". Otherwise it is "".
 func (t *Timeline) withPrecedingRestarts(failures nodeFailures) (extended nodeFailures, meanwhile string) {
 	last := failures[len(failures)-1]
 	earlier := t.logged.downtimes[:countBefore(t.logged.downtimes, failures[0].From)]

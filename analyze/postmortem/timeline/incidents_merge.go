@@ -109,9 +109,10 @@ func (times nodeEventTimes) last(event nodeEvent, during Window) Time {
 	return list[end-1]
 }
 
-// loggedNodeEvents returns the times of the transitions that the server logs show. A start is
-// listed a second time, at the moment when the node registered its new generation. Captures show
-// only that moment, which can be many seconds later.
+// loggedNodeEvents returns the times at which, according to the server logs, each node went down,
+// came back, restarted or made another transition. A start is also listed at the moment when the
+// node registered its new generation. Captures show only that moment, which can be many seconds
+// later.
 func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	times := make(nodeEventTimes)
 	addWithRegistration := func(node cluster.NodeID, what transition, at Time) {

@@ -64,9 +64,9 @@ func (t *Timeline) narrowAndJoinOutages(selection Selection) (incidents []*Incid
 
 func (i *Incident) startTime() Time { return i.seen.Earliest }
 
-// boundBy narrows the beginning and the end of the captured outage i to those of the logged outage
-// that includes it. These bounds remain even if Select keeps only partitions whose failure is not
-// logged.
+// boundBy narrows the beginning and the end of i, an outage that captures show, to those of logged,
+// an outage in the server logs that includes i. The narrower bounds remain even if Select later
+// keeps only partitions whose failure the server logs do not show.
 func (i *Incident) boundBy(logged *Incident) {
 	i.Began = i.Began.narrowedTo(Window{Earliest: logged.Began.Earliest})
 	if logged.HasEnded() {
@@ -107,10 +107,11 @@ func (i *Incident) isUnobservedAt(at Time) bool {
 	return i.logged.isTotal() && earliestBeginning(i.logged.causes) != 0 && i.Began.Earliest < at
 }
 
-// afterLoggedRecovery returns a copy of the captured outage sighting, whose earliest start is moved
-// to the end of the preceding logged outage, if the logs show that end exactly. The start stays as
-// it is if the logs claim that all partitions were available during the capture, because they are
-// then not reliable.
+// afterLoggedRecovery returns a copy of sighting, an outage that a capture shows. If the server
+// logs show exactly when the preceding outage ended, the copy begins no earlier than that.
+//
+// The beginning is not changed if the server logs claim that all partitions were available during
+// the capture, because the logs are then not reliable.
 func (t *Timeline) afterLoggedRecovery(sighting Incident, logged []*Incident) *Incident {
 	at := sighting.seen.Earliest
 	isContradicted := at <= t.To && t.showsAllPartitions(at)
@@ -122,9 +123,9 @@ func (t *Timeline) afterLoggedRecovery(sighting Incident, logged []*Incident) *I
 	return &sighting
 }
 
-// isContinuedBy reports whether next, which was first seen later, is the same outage as i. That is
-// so if next follows at once, or if nothing shows a recovery in between and the cause is the same.
-// restarts is the result of Timeline.restartTimes.
+// isContinuedBy reports whether the outage next, which was first seen later than i, is the same
+// outage as i. That is so if it directly follows i, or if both have the same cause and nothing
+// shows a recovery in between. restarts is the result of Timeline.restartTimes.
 func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 	hasRestarted := func(id cluster.NodeID) bool {
 		return i.logged == nil && slices.Contains(next.restarted, id) ||

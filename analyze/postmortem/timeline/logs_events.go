@@ -43,8 +43,9 @@ func (cv *clusterView) collectEvents(partitions []Partition, migrations []unavai
 	return list
 }
 
-// logWritableEvents returns an event for each group of logs whose outages ended together without a
-// new leader.
+// logWritableEvents returns events such as "logs 1-3 are writable again". They mark the end of
+// outages in which the leaders of partitions were waiting to retry an append. Outages that ended
+// together share one event. An outage that a new leader ended gets none.
 func logWritableEvents(partitions []Partition) (list []Event) {
 	waited := slices.DeleteFunc(unavailabilitiesOf(partitions), func(s unavailability) bool {
 		return s.wait != waitForRetry || s.endsBy == 0 || s.hasOpenEnd()
@@ -209,9 +210,10 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 	return fmt.Sprintf(" with Restate %v instead of %v", after, before)
 }
 
-// An eventTemplate is the wording for one kind of log message. noun is "log" or "partition" (or a
-// phrase ending in it), and is empty for events of a node. The failure reason, if any, is appended
-// to the text. plural is empty if it equals singular.
+// An eventTemplate is the wording of the event for one kind of log message. kind is the Event.Kind.
+// noun is "log" or "partition", or a phrase that ends in one of them, and is empty for events of a
+// node. singular and plural are the text of the event, to which the reason of a failure is
+// appended. plural is empty if it equals singular.
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
@@ -318,9 +320,10 @@ func (cv *clusterView) episodeEvent(episode []message) Event {
 	return event
 }
 
-// trackEpisodeMessage records each log's latest snapshot LSN in snapshotLSNs and its next unsealed
-// segment in nextSegments, and reports whether entry belongs in an episode. It must be called in
-// chronological order.
+// trackEpisodeMessage reports whether entry should be reported as a part of an episode (see
+// episodeEvents). It also updates two maps, whose keys are the ids of replicated logs: snapshotLSNs
+// holds the LSN of the latest snapshot, and nextSegments holds the next unsealed segment. It must
+// be called for the messages in chronological order.
 func (cv *clusterView) trackEpisodeMessage(entry message, snapshotLSNs, nextSegments map[uint32]uint64) bool {
 	switch entry.Kind {
 	case serverlog.SnapshotAvailable:

@@ -241,13 +241,13 @@ func (n *nodeLog) startedOtherGeneration(at Time, generation uint32) bool {
 	})
 }
 
-// timeOfVersion returns the time at which the servers logged a given version, or 0. It searches for
-// the last message of the given kind with this number, which is a version of the log metadata or,
-// for BecameLeader, a leader epoch of the partition id.
+// timeOfVersion returns the time of the last message of the given kind that contains the given
+// number, or 0 if there is none. The number is a version of the log metadata or, for BecameLeader,
+// a leader epoch of the partition with the given id.
 //
 // Messages with a Reason are skipped, because they contain the previous version. seenAt is the time
-// of the capture that shows the number. Messages after the next restore are skipped too, because a
-// restore makes the numbers repeat.
+// of the capture that shows the number. Messages after the first restore since seenAt are skipped
+// too, because a restore makes the numbers repeat.
 func (ix *logIndex) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64, seenAt Time) Time {
 	for _, m := range slices.Backward(startingBetween(ix.byKind[kind], 0, ix.nextRestore(seenAt))) {
 		isOtherPartition := kind == serverlog.BecameLeader && m.ID != uint32(id)

@@ -26,9 +26,10 @@ type restore struct {
 
 func (r restore) startTime() Time { return r.at }
 
-// newRestore returns the restore that two messages prove, because the later one does not contain a
-// higher number than the earlier one. was and is are the earlier and the later number. counter and
-// owner describe the numbers for the evidence, for example as "generation" and "N1".
+// newRestore returns the restore that two messages prove: a counter that normally rises is no
+// higher in the later message than in the earlier one. The parameters was and is are the earlier
+// and the later value. counter and owner are the words for it in restore.evidence, such as
+// "generation" and "N1".
 func newRestore(earlier, later message, counter, owner string, was, is uint64) restore {
 	evidence := fmt.Sprintf("%s %d of %s follows %s %d", counter, is, owner, counter, was)
 	if was == is {
@@ -50,12 +51,17 @@ func (ix *logIndex) findRestores() (restores []restore) {
 	return restores
 }
 
-// isOfLaterProcess reports whether the process that logged m started after the last line of the
-// process that logged earlier. That is false for two copies of one log, and for a copy of a cluster
-// that runs beside the original. earlier may be the zero value, for which the result is false.
+// isOfLaterProcess reports whether m comes from a process that started after the last line of the
+// process that wrote the earlier message. That is false for two copies of one log, and for a copy
+// of a cluster that runs beside the original. It is also false if the earlier message is the zero
+// value.
+//
+// Logs without fingerprints may come from unrelated clusters. So the result is false for processes
+// with different cluster names, and for two servers with the same node id but different names.
 //
 // Two processes of one node are compared by their timestamps as written, because clock skew may
-// have been corrected in only some files of that node.
+// have been corrected in only some files of that node. If the log of m mixes the lines of several
+// servers, m must merely come from another process, and more than a second later.
 func (ix *logIndex) isOfLaterProcess(m, earlier message) bool {
 	if earlier.Message == nil {
 		return false
@@ -65,7 +71,7 @@ func (ix *logIndex) isOfLaterProcess(m, earlier message) bool {
 	if differ(p.Cluster, q.Cluster) || p.Node.ID == q.Node.ID && differ(p.Name, q.Name) {
 		return false
 	}
-	if ix.logOf[p].Interleaved { // a "process" is then the time between two starts of any servers
+	if ix.logOf[p].Interleaved { // the log mixes servers, so its processes are not real ones
 		return p != q && m.Time > earlier.Time+second
 	}
 	pause := p.FirstTime - q.LastTime

@@ -39,9 +39,10 @@ func (a absences) at(id cluster.NodeID, at Time) *absence {
 	return nil
 }
 
-// findAbsences returns the absences of all nodes. These are the downtimes that are beyond doubt
-// (see isShownDown), and the times before and after a node's log in which the node cannot have run.
-// goneBy is coverage.goneBy.
+// findAbsences returns the absences of all nodes: the times in which they provably did not work.
+// These are the downtimes that are beyond doubt (see isShownDown), and the times before and after a
+// node's log in which the node cannot have run. goneBy, from the coverage, maps nodes to the time
+// by which they had left the cluster permanently.
 func (ns *nodeStates) findAbsences(goneBy map[cluster.NodeID]Time) absences {
 	byNode := make(map[cluster.NodeID][]absence)
 	var begunBy []Time
@@ -70,11 +71,12 @@ func (ns *nodeStates) findAbsences(goneBy map[cluster.NodeID]Time) absences {
 	return absences{byNode: byNode, begunBy: lists.SortedUnion(begunBy)}
 }
 
-// absenceBeforeLog returns the absence at the beginning of the log of n, if that log begins with a
-// restart whose downtime no peer has logged. Otherwise isShown is false.
+// absenceBeforeLog returns the time in which n did not work at the beginning of its log. isShown is
+// true only if that log begins with a restart, and no peer has logged the downtime before it.
 //
 // The absence ends when n has started its roles. A peer that was already running would have logged
-// the stop of n, so the absence begins no later than the log of that peer.
+// the stop of n. So the absence extends back to the first line of such a peer, provided that the
+// logs neither mention n nor have a gap in that time.
 func (ns *nodeStates) absenceBeforeLog(n *nodeHistory) (span Interval, isShown bool) {
 	ready := n.ownMessages[serverlog.RolesStarted]
 	if !n.HasLog || len(ready) == 0 {
@@ -118,9 +120,10 @@ func (ns *nodeStates) isShownDown(n *nodeHistory, d *Downtime, goneBy Time) bool
 	return d.Cause == Paused || !d.Cause.ProcessSurvives()
 }
 
-// haveLogsFallenSilent reports whether the unidentified logs confirm that n went down at the given
-// time. They do if at least as many of them have ended by then as nodes became unreachable at that
-// time. A node that was still running would have logged that it lost a peer.
+// haveLogsFallenSilent reports whether the server logs whose node is unknown confirm that n went
+// down at the given time. They do if the number of these logs that have ended by then is at least
+// the number of nodes that became unreachable at that time. A node that was still running would
+// have logged that it lost a peer.
 func (ns *nodeStates) haveLogsFallenSilent(n *nodeHistory, at Time) bool {
 	disconnects := startingNear(n.peerMessages[serverlog.PeerDisconnected], at)
 	if len(disconnects) == 0 {

@@ -104,9 +104,9 @@ func (n *nodeHistory) earliestStart() Time {
 // departureOf returns the time by which a node without a log had left the cluster permanently, or 0
 // if it may still be running.
 //
-// A downtime without an end proves that only if a capture shows the node as removed, or if the
-// input contains the logs of a majority. A minority may merely be cut off from the node. A node
-// whose gossip is only late is still running.
+// A downtime without an end counts as a departure only if a capture shows the node as removed, or
+// if the input contains the logs of a majority of the nodes. A minority may merely be cut off from
+// the node. A node whose gossip is only late is still running.
 func (ns *nodeStates) departureOf(node *nodeHistory) Time {
 	last := node.lastDowntime(endOfTime)
 	if last == nil || last.To != 0 {
@@ -250,8 +250,9 @@ func (ns *nodeStates) requireDowntimeInLogs(downtime *Downtime) {
 	require(serverlog.PeerAlive, max(downtime.end(), downtime.ReadyTime)+briefDowntime)
 }
 
-// requireInAllLogs records a gap in the log of each running node that lacks a message about the
-// same peer near the time of reported.
+// requireInAllLogs checks that every running node logged the same news about a peer as the given
+// message does. If a node logged nothing about that peer at about that time, apart from a broken
+// connection, it records a gap in the log of that node.
 func (ns *nodeStates) requireInAllLogs(reported message) {
 	isAboutPeer := func(m message) bool { return m.Peer.ID == reported.Peer.ID && m.Kind != serverlog.PeerDisconnected }
 	from := reported.Time - timeTolerance

@@ -128,18 +128,20 @@ func (n *nodeHistory) wasSilentBefore(died message) bool {
 		len(startingBetween(n.messages, died.Time-died.Duration+second, died.Time-second)) == 0
 }
 
-// wasMissedBefore reports whether some peer declared n dead, with a lower gossip age, during the
-// silence that n reports in its own PeerDead message died. That reveals a pause of n which n did
-// not log: Restate omits pauses of about five seconds or less, and writes the others to standard
-// error.
+// wasMissedBefore reports whether n was probably paused itself when it missed the gossip of a peer.
+// died is the PeerDead message in which n reports that silence. The result is true if, during the
+// silence, some peer declared n dead after a shorter time without gossip.
+//
+// The log of n may not show the pause: Restate omits pauses of about five seconds or less, and
+// writes the others to standard error.
 func (n *nodeHistory) wasMissedBefore(died message) bool {
 	earlier := firstMessagesBetween(n.peerMessages[serverlog.PeerDead], died.Time-died.Duration, died.Time)
 	return slices.ContainsFunc(earlier, func(m message) bool { return m.Duration < died.Duration-second })
 }
 
-// mayFollowOwnPause reports whether the message died, in which observer declares peer dead, could
-// just as well result from an unlogged pause of observer as from a failure of peer. Such a message
-// is evidence of neither.
+// mayFollowOwnPause examines died, a message in which observer declares peer dead. It reports
+// whether an unlogged pause of the observer explains the message just as well as a failure of the
+// peer. Such a message is evidence of neither.
 func (ns *nodeStates) mayFollowOwnPause(died message, observer, peer *nodeHistory) bool {
 	if !observer.wasSilentBefore(died) || peer.disconnectedBefore(died) != 0 {
 		return false
@@ -149,8 +151,9 @@ func (ns *nodeStates) mayFollowOwnPause(died message, observer, peer *nodeHistor
 	return countNodePairs(declarations) < 2 || ns.hasLostMostPeers(observer, died.Time)
 }
 
-// disconnectedBefore returns the time at which a connection to n broke, shortly before the last
-// gossip from n according to a peer's PeerDead message died. It returns 0 if no connection broke.
+// disconnectedBefore returns the time at which a connection to n broke, shortly before the gossip
+// from n stopped. It returns 0 if no connection broke. died is a peer's PeerDead message about n,
+// which states the gossip age: the time since the last gossip.
 //
 // For a high gossip age it searches further back. The age counts the observer's ticks, which fall
 // behind on a busy host: with Restate 1.8.1, an age of 45 s was logged 65 s after a crash.
@@ -168,8 +171,8 @@ func (n *nodeHistory) disconnectedBefore(died message) Time {
 }
 
 // collectDowntimes finalizes the downtimes of each node once all messages are processed, and
-// returns copies of all downtimes in the order of time. A last downtime that only an unproven start
-// has ended becomes ongoing again.
+// returns copies of all downtimes in the order of time. If a node's last downtime ended with a
+// start, but nothing proves that the new process worked, that downtime becomes ongoing again.
 func (ns *nodeStates) collectDowntimes() (all []Downtime) {
 	for _, n := range ns.sortedNodes {
 		if last := n.lastDowntime(endOfTime); last != nil && last.unprovenStart != 0 {
@@ -398,10 +401,13 @@ func (ns *nodeStates) hasLostMostPeers(n *nodeHistory, at Time) bool {
 	return 2*n.countPeersDeclaredDead(at) > len(ns.sortedNodes)
 }
 
-// isCrashWitness reports whether a peer whose log has ended can be taken as crashed because
-// observer declared it dead at the given time. An observer that lost most peers may be isolated
-// itself, and only the silence of their logs speaks against that. That silence counts if lines from
-// that time were kept at all, as the observer's broken connections show.
+// isCrashWitness reports whether observer can be believed when it declares a peer dead at the given
+// time, so that a peer whose log has ended counts as crashed.
+//
+// An observer that lost most of its peers may be isolated itself. The only evidence against that is
+// that the peers logged nothing more, but their lines may just be missing from the input. So such
+// an observer is believed only if its own log contains broken connections from that time, which
+// shows that lines from that time were kept.
 func (ns *nodeStates) isCrashWitness(observer *nodeHistory, at Time) bool {
 	return !ns.hasLostMostPeers(observer, at) ||
 		len(startingBetween(observer.ownMessages[serverlog.PeerDisconnected], at-timeTolerance, at+briefDowntime)) > 0

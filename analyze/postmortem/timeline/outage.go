@@ -141,8 +141,9 @@ func (o *loggedOutage) isHandover() bool {
 	return len(o.stoppages) == 0 && (isShort || o.beginsWithLeader && !o.hasOpenStart())
 }
 
-// isSegmentWait reports whether the only intervals of the outage with an uncertain length are waits
-// for a new segment that have a known end, but may have followed an unlogged failure.
+// isSegmentWait reports whether each interval of the outage either has a certain length, or is a
+// wait for a new segment whose start alone is in doubt. Such a wait has a known end, but may have
+// followed a failure that was not logged.
 func (o *loggedOutage) isSegmentWait() bool {
 	return lists.All(o.parts, func(u unavailability) bool { return !u.AtLeast || u.followsUnknown && u.endsBy == 0 })
 }

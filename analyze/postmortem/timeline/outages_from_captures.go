@@ -42,21 +42,24 @@ func (o *observation) showsRisk() bool {
 	return o.state.HealthOf(statediff.DataFact) == statediff.DataAtRisk || o.hasLostRecords()
 }
 
-// rulesOutOutageOf reports whether o proves that the outage in other did not exist when o was
-// taken: the cluster is available in o, and o is not a mere export while other is a full capture.
+// rulesOutOutageOf reports whether o proves that the outage which another observation shows did not
+// exist when o was taken. The cluster must be available in o. If the other observation is a full
+// capture, o must be one too.
 func (o *observation) rulesOutOutageOf(other *observation) bool {
 	isAvailable := o.state.IsServing() || o.service() == statediff.Available || o.service() == statediff.Degraded
 	return isAvailable && !o.showsLessThan(other)
 }
 
-// rulesOutRiskOf reports whether o proves that the risk to data in other did not exist when o was
-// taken: o shows no risk, and is not a mere export while other is a full capture.
+// rulesOutRiskOf reports whether o proves that the risk to data which another observation shows did
+// not exist when o was taken. o must show no risk. If the other observation is a full capture, o
+// must be one too.
 func (o *observation) rulesOutRiskOf(other *observation) bool {
 	return o.state.HealthOf(statediff.DataFact).ShowsNoRisk() && !o.showsLessThan(other)
 }
 
-// newIncident returns an incident with the given impact that is first seen in now. Its earliest
-// start is the last witness for which rulesOut is true, if there is one.
+// newIncident returns an incident with the given impact that is first seen in the observation now.
+// rulesOut reports whether an earlier observation proves that the incident had not begun yet. The
+// last of h.witnesses that proves this, if there is one, bounds the start of the incident.
 func (h *historian) newIncident(impact Impact, now *observation, rulesOut func(o, now *observation) bool) *Incident {
 	incident := &Incident{Period: Period{Impact: impact, Began: Window{Latest: now.taken.Latest}}}
 	if before := h.lastWitness(func(o *observation) bool { return rulesOut(o, now) }); before != nil {
@@ -66,9 +69,10 @@ func (h *historian) newIncident(impact Impact, now *observation, rulesOut func(o
 	return incident
 }
 
-// followOutage records the outage that now shows. If now proves a recovery instead, it ends the
-// open outages. Each capture gets its own entry: narrowAndJoinOutages later decides, with the help
-// of the server logs, which entries are the same outage.
+// followOutage records the outage that the observation now shows, if any. If the observation proves
+// a recovery instead, it ends the open outages. Each capture gets its own entry in
+// h.captured.outages. narrowAndJoinOutages later decides, with the help of the server logs, which
+// entries are the same outage.
 func (h *historian) followOutage(now *observation, current currentErrors) {
 	open := h.captured.outages[h.endedOutages:]
 	if now.showsOutage() {
@@ -144,9 +148,12 @@ func (i *Incident) exceedsFirstError() bool {
 	return len(i.Partitions) > 0 && len(i.Partitions) > len(i.errors[0].partitions)+i.errors[0].logCount
 }
 
-// markStoreFault sets isStoreFault in the error about the metadata quorum, if sighting, the outage
-// in now, contains one. It does not if that error is only a side effect of dead nodes. The server
-// logs may not show a fault of the store, so they are not used to date or to replace such an error.
+// markStoreFault sets isStoreFault in the error about the metadata quorum, unless that error is
+// only a side effect of dead nodes. It looks for the error in sighting, the outage that the given
+// observation shows.
+//
+// The server logs may not show a fault of the metadata store, so they are not used to date or to
+// replace a marked error.
 func markStoreFault(sighting *Incident, now *observation) {
 	for i, p := range sighting.errors {
 		isMainSymptom := i == 0
@@ -157,8 +164,8 @@ func markStoreFault(sighting *Incident, now *observation) {
 	}
 }
 
-// deadNodeLabels returns the display names of all nodes that are down in now, whether or not they
-// cause an outage.
+// deadNodeLabels returns the display names of all nodes that the given observation shows as dead,
+// whether or not they cause an outage.
 func (h *historian) deadNodeLabels(now *observation) (labels []string) {
 	for _, f := range now.state.Findings {
 		if id := f.Subject.Node; id != nil && f.Rule == lint.RuleNodeDead {
@@ -194,9 +201,9 @@ func (current currentErrors) outageCauses(now *observation) (causes []*ErrorPeri
 	return causes
 }
 
-// followRisks begins, prolongs or ends the risks to data that the health of now shows, but that no
-// error reports. It tracks two incidents: h.openLoss for replicas that are ahead of their logs, and
-// h.openRisk for any other risk.
+// followRisks begins, prolongs or ends the risks to data that no error reports, but that the
+// cluster's health in the given observation reveals. It tracks two incidents: h.openLoss for
+// replicas that are ahead of their logs, and h.openRisk for any other risk.
 func (h *historian) followRisks(now *observation, current currentErrors) {
 	ahead := now.partitionsWith(health.ReplicasAhead)
 	h.openLoss = h.followRisk(h.openLoss, now, len(ahead) > 0, func(o, other *observation) bool {
@@ -222,9 +229,10 @@ func (h *historian) followRisks(now *observation, current currentErrors) {
 	h.openRisk = h.followRisk(h.openRisk, now, now.showsRisk() && !isExplained, (*observation).rulesOutRiskOf)
 }
 
-// followRisk updates one risk with the observation now. risk is the open incident, or nil, and the
-// result is its new value. If isShown is true, now shows the risk, which begins or continues.
-// Otherwise the risk ends if, according to rulesOut, now proves that it is gone.
+// followRisk updates one risk to data with the observation now. It takes the open incident of that
+// risk, or nil, and returns the incident that is open afterwards, or nil. isShown is true if the
+// observation shows the risk, which then begins or continues. Otherwise the risk ends if, according
+// to rulesOut, the observation proves that it is gone.
 func (h *historian) followRisk(
 	risk *Incident, now *observation, isShown bool, rulesOut func(o, other *observation) bool,
 ) *Incident {
@@ -246,13 +254,15 @@ func (h *historian) followRisk(
 	return risk
 }
 
-// resolve ends the incident between the last capture that showed it and now.
+// resolve marks the incident as Resolved. Its end lies between the last capture that showed it and
+// the given observation.
 func (i *Incident) resolve(now *observation) {
 	i.Ending, i.Ended = Resolved, pair{i.last, now}.findingsWindow()
 	i.releaseCapture()
 }
 
-// describeRisk returns the title of a risk that no error of the observation explains.
+// describeRisk returns the title for a risk to data that o shows, but that none of its errors
+// explains.
 func (o *observation) describeRisk() string {
 	if model, ok := o.Model.(healthModel); ok {
 		if loss := model.DescribeDataLoss(); loss != "" {

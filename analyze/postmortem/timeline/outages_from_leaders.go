@@ -20,14 +20,16 @@ type leadership struct {
 	rivals   uint64 // how many campaigns lost to this leader; each used up an epoch
 }
 
-// directlyFollows reports whether the epochs prove that no other node led between previous and l:
-// the epoch of l is the next one, apart from those that its rivals used up.
+// directlyFollows reports whether the leader epochs prove that no other node led between the given
+// earlier leadership and l. The epoch of l must be the next one, not counting the epochs that were
+// used up by candidates who lost to l.
 func (l leadership) directlyFollows(previous leadership) bool {
 	return previous.epoch != 0 && previous.epoch < l.epoch && l.epoch <= previous.epoch+l.rivals+1
 }
 
-// skipsEpochsAfter reports whether more epochs lie between previous and l than the one that a
-// failed election consumes.
+// skipsEpochsAfter reports whether at least two leader epochs between the given earlier leadership
+// and l are unaccounted for. One is tolerated, because a failed election consumes an epoch. The
+// epochs of candidates who lost to l are accounted for.
 func (l leadership) skipsEpochsAfter(previous leadership) bool {
 	return l.epoch > previous.epoch+l.rivals+2
 }
@@ -156,8 +158,9 @@ func (in *leaderInference) observeWriter(entry message) {
 	}
 }
 
-// addReplacedLeaders infers that the nodes that just went down had led, if entry shows that writer
-// takes over. leader is the leader as known so far, or nil.
+// addReplacedLeaders infers earlier leaders from a takeover. If entry shows that its writer is
+// taking over the partition, the nodes that went down just before are recorded as its previous
+// leaders. The parameter leader is the leader as known so far, or nil.
 func (in *leaderInference) addReplacedLeaders(entry message, writer, leader *nodeHistory) {
 	takesOver := entry.Kind == serverlog.AppendFailed || entry.Kind == serverlog.LeaderElectionFailed
 	if entry.Kind == serverlog.LogReconfigured && leader == nil {
@@ -183,8 +186,10 @@ func (in *leaderInference) addReplacedLeaders(entry message, writer, leader *nod
 	}
 }
 
-// caughtUpTime returns when the node that logged a reconfiguration began to serve: after catching
-// up with the log if it had to, and otherwise at once.
+// caughtUpTime returns when a node began to serve a partition after it had added a segment to the
+// partition's log. reconfigured is the node's message about that segment. The result is the time at
+// which the node had caught up with the log or, if it did not have to catch up, the time of that
+// message.
 func caughtUpTime(messages []message, reconfigured message) Time {
 	for _, m := range firstMessagesBetween(messages, reconfigured.Time, endOfTime) {
 		isOwnCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Process == reconfigured.Process

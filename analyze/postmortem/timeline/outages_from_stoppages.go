@@ -243,7 +243,8 @@ func (cv *clusterView) haveWritesFailed(from, to Time) bool {
 	})
 }
 
-// newStoppage returns the stoppage that c shows, and that certainly lasted until the given time.
+// newStoppage returns a stoppage that begins at the time of the census c, and certainly lasted
+// until the given time. isTotal is true if no node worked.
 func (cv *clusterView) newStoppage(c census, until Time, isTotal bool) stoppage {
 	s := stoppage{Interval: Interval{From: c.at, To: zeroIfEndless(until)}, isTotal: isTotal, causes: c.causes}
 	s.AtLeast = c.hasOpenStart
@@ -258,9 +259,9 @@ func (cv *clusterView) newStoppage(c census, until Time, isTotal bool) stoppage 
 	return s
 }
 
-// mayLackRecovery reports whether s is a total stoppage that may have stopped partitions which the
-// logs never mention. Nothing then shows when these partitions served again. capturedPartitions is
-// as for findStoppages.
+// mayLackRecovery reports whether no node worked during s, and the cluster may have partitions that
+// the server logs never mention. Nothing then shows when these partitions served again.
+// capturedPartitions is the number of partitions that the captures show, or 0.
 func (cv *clusterView) mayLackRecovery(s stoppage, capturedPartitions int) bool {
 	if !s.isTotal || s.To == 0 || s.isTotalBy(Paused) {
 		return false
@@ -363,8 +364,9 @@ func (pa *partitionAnalyzer) outagesIn(s stoppage, leaderships []leadership, mes
 	return sortAndMerge(spans)
 }
 
-// hasLostLeader reports whether the logs identify the leader of a partition at the start of s
-// beyond doubt, and the shutdown or crash of that leader is one of the causes of s.
+// hasLostLeader reports whether the shutdown or crash of a partition's leader is one of the causes
+// of the stoppage s. It returns false unless the server logs show beyond doubt which node led the
+// partition at the start of s.
 func (pa *partitionAnalyzer) hasLostLeader(s stoppage, leaderships []leadership) bool {
 	count := countBefore(leaderships, s.From)
 	if count == 0 {

@@ -56,7 +56,7 @@ var waitExplanations = map[wait]string{
 	waitForCampaign: "the change of leader was slow",
 }
 
-// outage returns an outage with the given bounds, whose explanation is that the partition was
+// outage returns the interval between the given times, with the explanation that the partition was
 // waiting for w.
 func (w wait) outage(from, to Time) Interval {
 	return Interval{From: from, To: to, Explanation: waitExplanations[w], wait: w}
@@ -202,7 +202,8 @@ func (p *Partition) addUnknown(span Interval) {
 	}
 }
 
-// addLeaderOutages adds the intervals in which leader did not serve partition, or may not have.
+// addLeaderOutages adds to partition.Outages the intervals in which the given leader did not serve
+// the partition. It adds doubtful intervals to partition.Unknown. next is the following leadership.
 func (pa *partitionAnalyzer) addLeaderOutages(partition *Partition, leader, next leadership, messages []message) {
 	certainUntil := pa.leaderCertainUntil(leader, next, messages)
 	partition.addUnknown(Interval{From: certainUntil, To: leader.To}) // empty if all is certain
@@ -244,8 +245,9 @@ func (pa *partitionAnalyzer) addLeaderOutages(partition *Partition, leader, next
 	}
 }
 
-// addLogOutages adds the intervals in which leader could not append to the log of partition. all
-// are the leaderships of that partition.
+// addLogOutages adds to partition the intervals in which the given leader could not append to the
+// partition's replicated log. next is the following leadership, and the parameter all lists every
+// leadership of the partition.
 func (pa *partitionAnalyzer) addLogOutages(
 	partition *Partition, leader, next leadership, all []leadership, messages []message,
 ) {
@@ -277,9 +279,10 @@ func (pa *partitionAnalyzer) addLogOutages(
 	}
 }
 
-// keepsBackingOff reports whether the partition stays unavailable after the leader's downtime,
-// because the leader is still waiting to retry an append. wave is a message that the leader logged
-// during that downtime. The result is false if another node has become leader by then.
+// keepsBackingOff reports whether the partition stays unavailable after a downtime of its leader,
+// because the leader is still waiting to retry an append. The leader must have logged the given
+// message during that downtime. The result is false unless it is an AppendWaveFailed message, and
+// also if another node has become leader by the end of the downtime.
 //
 // Measured with Restate 1.8.1: two partitions stayed unavailable for 20 s after a network partition
 // had healed.
@@ -289,9 +292,10 @@ func (l leadership) keepsBackingOff(wave message) bool {
 		downtime.end() < min(l.end(), wave.LastTime+wave.Duration)
 }
 
-// mayHaveEndedBefore reports whether l is inferred, and its node stopped running the partition
-// shortly before the given time. Another node may then have taken over without logging it. A later
-// start of the processor proves nothing, because followers log their starts too.
+// mayHaveEndedBefore reports whether l may have ended shortly before the given time, because its
+// node stopped running the partition then. It applies only to releases that do not log their
+// leaders, on which another node can take over unnoticed. A later start of the partition's
+// processor does not prove that the node leads again, because followers log their starts too.
 func (l leadership) mayHaveEndedBefore(at Time, messages []message) bool {
 	return l.epoch == 0 && slices.ContainsFunc(startingBetween(messages, at-briefDowntime, at), l.isOwnStop)
 }
@@ -304,8 +308,8 @@ func (pa *partitionAnalyzer) hasDisabledScheduler(leader leadership) bool {
 	return leader.ID != 0 && slices.ContainsFunc(logged, func(m message) bool { return m.Process.Node.ID == leader.ID })
 }
 
-// leaderCertainUntil returns the time up to which the node of leader is known to have led, or
-// endOfTime if it led until next.
+// leaderCertainUntil returns the time up to which the node of the given leadership is known to have
+// led. It returns endOfTime if the node led until the next leadership began.
 func (pa *partitionAnalyzer) leaderCertainUntil(leader, next leadership, messages []message) Time {
 	if next.directlyFollows(leader) {
 		return endOfTime
@@ -343,8 +347,9 @@ func (m message) isPartitionFailure() bool {
 	return m.Kind == serverlog.ProcessorFailed || m.Kind == serverlog.ReconfigurationFailed
 }
 
-// isOutageExplained reports whether the logs account for the whole duration of span. If they do
-// not, the line that ends the outage may be missing.
+// isOutageExplained reports whether failovers, downtimes and other logged delays account for the
+// whole duration of the outage span. If they do not, the line that ended the outage may be missing
+// from the server logs.
 func (pa *partitionAnalyzer) isOutageExplained(span Interval, leader, next leadership, messages []message) bool {
 	end := cmp.Or(span.To, pa.logs.to)
 	failoverTime := briefDowntime // upper bound for replacing a leader
@@ -440,9 +445,10 @@ func timeAfterStepDown(leader leadership, messages []message) []Interval {
 	return nil
 }
 
-// appendBackoffInterval returns the outage that the AppendWaveFailed message wave implies. The
-// outage ends with a new leader, with a new segment, or with the next retry, whose success is not
-// logged. The interval is empty if the segment had been replaced before the append began.
+// appendBackoffInterval returns the outage that the given AppendWaveFailed message implies. The
+// outage ends with a new leader, with a new segment, or with the next retry of the append, whose
+// success is not logged. The interval is empty if the segment had been replaced before the append
+// began.
 func (pa *partitionAnalyzer) appendBackoffInterval(wave message, leaderships []leadership) Interval {
 	span := waitForRetry.outage(0, wave.LastTime+wave.Duration)
 	span.AtLeast = true

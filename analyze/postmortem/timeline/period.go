@@ -106,9 +106,9 @@ func (p *Period) Certain() Window {
 	return Window{from, max(from, p.LastSeen)}
 }
 
-// ProvenLength returns the minimum length of the period that reports state, or 0 if none is proven.
-// That is the length of Certain, without the part in which the affected segments may already have
-// been trimmed. It is 0 if the fault was seen only at separate times (see SeenAt).
+// ProvenLength returns the length that a report gives as the minimum for the period, or 0 if no
+// length is proven. That is the length of Certain, without the part in which the affected segments
+// may already have been trimmed. It is 0 if the fault was seen only at separate times (see SeenAt).
 func (p *Period) ProvenLength() Time {
 	if p.SeenAt != nil {
 		return 0

@@ -22,11 +22,12 @@ import (
 type succession struct {
 	// replacements are the times at which the cluster replaced another or was replaced, in order.
 	replacements []*discontinuity
-	// hasNamesake is true if another cluster has the same name, and the input does not show whether
-	// one of the two replaced the other.
+	// hasNamesake is true if several clusters have this name, and for at least one of them the input
+	// does not show that it replaced another or was replaced.
 	hasNamesake bool
-	// succeededAt is the time at which the newest cluster of the same name was first seen. It is 0 if
-	// this cluster is the newest.
+	// succeededAt is the time at which the newest cluster of the same name was first seen, or 0 if
+	// this cluster is the newest. If this cluster was certainly replaced and did not return, it is
+	// endOfTime instead, so that clock skew between the nodes cannot hide the replacement.
 	succeededAt Time
 }
 
@@ -35,31 +36,36 @@ type presence struct {
 	*clusterInputs
 	// stays has one element for all dated captures together, and one for each server log.
 	stays []stay
-	// servers has the serverKey of each node that the cluster ever had. lastServers has those in its
-	// last capture or, without a capture, those that wrote its logs.
+	// servers contains the serverKey of each node that the cluster ever had. lastServers lists the
+	// keys of the nodes in its last capture or, without a capture, of the nodes that wrote its logs.
 	servers     map[string]bool
 	lastServers []string
-	// unnamed is the number of further nodes, which the logs mention only by their ids.
+	// unnamed is the number of further nodes, which the server logs mention only by their ids. It is 0
+	// if lastServers comes from a capture.
 	unnamed int
 	// foundedAt is when the cluster was created, or 0 if the logs do not show that.
 	foundedAt Time
 }
 
-// A stay is a period during which one source shows a cluster: its captures, or one server log.
+// A stay is a period during which one source shows that a cluster existed. The source is either all
+// dated captures of the cluster, or one server log.
 type stay struct {
-	// first and last stand for the two ends of the period. Those of a log have no name.
+	// first and last mark the two ends of the period. For a server log, they are placeholder samples
+	// without a name, which contain only a time and the identity of the cluster.
 	first, last sighting
 	// server is the serverKey of the writer of a log. It is "" if that is unknown, and for captures.
 	server string
-	// dates is the whole time that the names of the captures may stand for, if these names lack the
-	// seconds. Otherwise, it is the zero value.
+	// dates extends from the earliest possible time of the first capture to the latest possible time
+	// of the last. It is set only if the time of one of the two is uncertain by about a minute or
+	// more, as with a name without seconds.
 	dates Window
-	// isRough is true if the captures may have been taken well outside of the period, or anywhere in a
-	// long period: their names lack a time zone, or are all for the same minute, hour or day.
+	// isRough is true if the period is unreliable. Either the names of the captures lack a time zone,
+	// so that the real times may be hours away, or they all state the same minute, hour or day.
 	isRough bool
 }
 
-// A sighting is a sample together with its cluster.
+// A sighting is evidence that a cluster existed at some time: a capture, or one end of a server
+// log.
 type sighting struct {
 	*Sample
 	cluster *clusterInputs
@@ -69,8 +75,9 @@ func (s stay) interval() Interval {
 	return Interval{From: s.first.taken.Earliest, To: s.last.taken.Latest}
 }
 
-// conflictsWith reports whether two stays overlap in time. The logs of two different servers are not
-// compared, because their clocks may differ, and because servers change their cluster one by one.
+// conflictsWith reports whether two stays of different clusters overlap in time, so that neither
+// cluster can have replaced the other. The logs of two different servers never conflict, because
+// their clocks may differ, and because servers move to a new cluster one by one.
 func (s stay) conflictsWith(other stay) bool {
 	if s.first.cluster == other.first.cluster || s.server != other.server && s.server != "" && other.server != "" {
 		return false
@@ -96,7 +103,8 @@ func serverKeysOf(s *snapshots.Snapshot) []string {
 	})
 }
 
-// newPresence returns the presence of c. If only server logs show the cluster, it also sets c.Name.
+// newPresence collects from the captures and server logs of c when, and on which servers, that
+// cluster ran. If c.Name is empty, it also sets it to the cluster name in the server logs.
 func newPresence(c *clusterInputs) *presence {
 	p := &presence{clusterInputs: c, servers: make(map[string]bool)}
 	for _, s := range slices.SortedFunc(slices.Values(c.samples), compareSamples) {
@@ -133,8 +141,10 @@ func (c *clusterInputs) datedCaptures() []sighting {
 	return lists.Map(samples, func(s *Sample) sighting { return sighting{s, c} })
 }
 
-// addCaptures adds the stay of the captures. It covers only the time at which the cluster certainly
-// existed. For exports named 2027-01-03 and 2027-01-04, that is the midnight between the two days.
+// addCaptures adds one stay for all dated captures of the cluster, if there are any. The stay
+// covers only the time in which the cluster certainly existed. For exports named 2027-01-03 and
+// 2027-01-04, that is the midnight between the two days. If there is no such time, the stay covers
+// the time at which the first capture may have been taken.
 func (p *presence) addCaptures() {
 	captures := p.datedCaptures()
 	if len(captures) == 0 {
@@ -155,12 +165,15 @@ func (p *presence) addCaptures() {
 	p.stays = append(p.stays, s)
 }
 
-// addLog adds the stay of a log, and what its joins tell about the cluster.
+// addLog adds a stay for the given server log. From the messages in which the server joined the
+// cluster, it also records the server in p.servers, and sets p.foundedAt and a missing p.Name. If
+// the log has no such message, the names and the address come from the server's join of its next
+// cluster, if that is known.
 func (p *presence) addLog(log *serverlog.Log) {
 	from, server, joins := log.FirstTime, "", log.Joins()
 	if len(joins) > 0 { // earlier lines may be from a process of another cluster
 		from = joins[0].Time
-	} else if next := log.Precedes; next != nil && next.Name != "" { // a server keeps its configuration
+	} else if next := log.Precedes; next != nil && next.Name != "" { // name and address stay the same
 		joins = []serverlog.Join{{Cluster: next.Cluster, Name: next.Name, Address: next.Address}}
 	}
 	for _, join := range joins {
@@ -185,31 +198,36 @@ func (p *presence) startTime() Time {
 	return p.stays[0].interval().From
 }
 
-// hasServers reports whether the cluster ever had each of the nodes with the given serverKeys.
+// hasServers reports whether each of the given nodes belonged to the cluster at some time. keys are
+// results of serverKey.
 func (p *presence) hasServers(keys []string) bool {
 	return lists.All(keys, func(key string) bool { return p.servers[key] })
 }
 
-// hasServersOf reports whether p contains all nodes that the cluster earlier had at its end, with
-// the same names and addresses. Some of them are not enough for a replacement: if one node of three
-// starts on an empty volume and creates a cluster of its own, the other two keep serving the old
-// one.
+// hasServersOf reports whether p contains all nodes that an earlier cluster had at its end, with
+// the same names and addresses. If some of these nodes are known only by their ids, because their
+// logs are missing, p must also have at least as many nodes in total.
+//
+// Sharing only some nodes is not enough for a replacement: if one node of three starts on an empty
+// volume and creates a cluster of its own, the other two keep serving the old one.
 func (p *presence) hasServersOf(earlier *presence) bool {
 	return len(earlier.lastServers) > 0 && p.hasServers(earlier.lastServers) &&
 		len(p.servers)+p.unnamed >= len(earlier.lastServers)+earlier.unnamed
 }
 
-// inSuccession returns the sightings of clusters with the same nodes as one series, or nil if two of
-// the clusters may have run at the same time.
+// inSuccession takes clusters that have the same nodes, and returns the beginnings and ends of all
+// their stays in the order of time. It returns nil if two of the clusters may have run at the same
+// time, or if there are more than maxComparedStays stays.
 //
-// If one server has logged in all the clusters, its clock decides the order. The logs of the other
-// servers and the roughly dated captures are then left out, because they could confuse that order.
+// If one server has written a log in each of the clusters, its clock decides the order. The logs of
+// the other servers and the roughly dated captures (see stay.isRough) are then left out, because
+// they could confuse that order.
 func inSuccession(clusters []*presence) (series []sighting) {
 	stays := slices.Concat(lists.Map(clusters, func(p *presence) []stay { return p.stays })...)
 	if len(stays) > maxComparedStays {
 		return nil
 	}
-	clock := "" // the serverKey of that server
+	clock := "" // the serverKey of the server that has a log in every cluster
 	for _, s := range clusters[0].stays {
 		hasLog := func(p *presence) bool {
 			return slices.ContainsFunc(p.stays, func(other stay) bool { return other.server == s.server })
@@ -231,16 +249,18 @@ func inSuccession(clusters []*presence) (series []sighting) {
 	return series
 }
 
-// maxNamesakes limits the clusters of one name that are compared with each other, and
-// maxComparedStays their stays.
+// These limits bound the search for replacements among clusters of the same name. It is skipped if
+// more than maxNamesakes clusters share the name, or if the clusters to compare have more than
+// maxComparedStays stays in total.
 const (
 	maxNamesakes     = 1 << 8
 	maxComparedStays = 1 << 12
 )
 
-// relateClusters sets the succession of each cluster. A cluster has replaced another if its
-// captures continue the other's series of dated names. It has also replaced another if the two have
-// the same name and the same nodes, and never ran at the same time.
+// relateClusters determines which clusters have replaced each other, and sets the succession of
+// each. A cluster has replaced another if its captures continue a series of the other's captures,
+// whose names differ only in their dates. It has also replaced another if the two have the same
+// name and the same nodes, and never ran at the same time.
 func relateClusters(clusters clusterList) {
 	if len(clusters) < 2 {
 		return
@@ -273,8 +293,8 @@ func relateClusters(clusters clusterList) {
 	}
 }
 
-// markNamesakes sets hasNamesake and succeededAt in clusters, which all have the same name, and are
-// sorted by their start.
+// markNamesakes sets hasNamesake and succeededAt in the given clusters. They must all have the same
+// name, and be sorted by their start. Call it after addReplacements.
 func markNamesakes(clusters []*presence) {
 	isUnexplained := len(clusters) > 1 &&
 		slices.ContainsFunc(clusters, func(p *presence) bool { return len(p.replacements) == 0 })
@@ -290,9 +310,10 @@ func markNamesakes(clusters []*presence) {
 	}
 }
 
-// addReplacements adds a replacement to both clusters wherever one of allSeries goes on with another
-// cluster. Each series is in the order of time. If several
-// series show the same replacement, the one that dates it most exactly counts.
+// addReplacements records a replacement wherever two consecutive sightings in one of the given
+// series show different clusters. It adds the replacement to both clusters. Each series must be in
+// the order of time. If several series show the same replacement, it is recorded once, with the
+// most exact time.
 func addReplacements(allSeries [][]sighting) {
 	found := make(map[[2]*clusterInputs][]*discontinuity)
 	for _, series := range allSeries {
@@ -308,7 +329,8 @@ func addReplacements(allSeries [][]sighting) {
 			old, successor := before.cluster, after.cluster
 			key := [2]*clusterInputs{old, successor}
 			when := between(before.taken, after.taken)
-			// Two series can disagree about the time, as when the names of one are in local time.
+			// Two series can disagree about the time, as when the names of one are in local time. So if
+			// the other series show only one such replacement, the first in this series is the same one.
 			isOnlyOne := len(inOtherSeries[key]) == 1 && !isSeen[key]
 			isSeen[key] = true
 			d := lists.FindFirst(inOtherSeries[key], func(d *discontinuity) bool {

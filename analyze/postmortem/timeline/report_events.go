@@ -181,9 +181,11 @@ func (e *Event) isAlarming() bool {
 
 func (e *Event) isTurningPoint() bool { return e.IsHarmful() || e.Error != "" || e.Effect != "" }
 
-// repeatsTable reports whether the event only repeats the row of its incident in the table of
-// incidents. The event that ends the incident's own error does add information, unless the error
-// was simply Resolved, by a change that is an event too.
+// repeatsTable reports whether the event adds nothing to the row of its incident in the table of
+// incidents. That is so for the beginning of an error, for a restore or a replacement of the
+// cluster, and for most ends of errors. The exception is the end of an error that is an incident of
+// its own, if its Ending is not simply Resolved. (The change that resolved an error has its own
+// event.)
 func (e *Event) repeatsTable() bool {
 	if e.Kind == kindErrorEnded {
 		return !e.period.standsAlone || e.period.Ending == Resolved
@@ -276,7 +278,8 @@ func (t *Timeline) annotateRecovery(o outage) bool {
 	return len(recovered) > 0
 }
 
-// describeRecovery states when the partitions of ended became available, with at most three times.
+// describeRecovery returns a phrase that states when the partitions of the given intervals became
+// available again. It mentions at most three different times.
 func (t *Timeline) describeRecovery(ended []unavailability) string {
 	const maxTimes = 3
 	const maxPartitionsWithoutVerb = 4

@@ -158,9 +158,9 @@ func (t *Timeline) newStage(verb string, i *Incident) Stage {
 // the cause move from the first line to the stage "began". first is the incident with which p
 // began.
 //
-// Then follow, sorted by time, the given stages between and any change of the error of first. The
-// last stage states when p was last seen, or when it ended. resolution is the clause that describes
-// how it ended.
+// The stages in the parameter between come next, together with a stage for any change of the error
+// of that first incident, sorted by time. The last stage states when p was last seen, or when it
+// ended. resolution is the clause that describes how it ended.
 func (t *Timeline) tellInOrder(s *Summary, p *Period, first *Incident, between []Stage, resolution string) {
 	cause := first.Title
 	if first.laterTitle != "" {
@@ -385,9 +385,9 @@ func (t *Timeline) describeRewind() string {
 }
 
 // findCaveats returns the sentences for t.Caveats. There is one for each defect of the server logs
-// within selection, and one for the times in which the state of partitions is unknown and none of
-// the given incidents explains that. A last sentence says so if the selected time begins before the
-// logs.
+// within selection. Another lists times in which the state of partitions is unknown, unless the
+// given incidents explain them. If the selected time begins before the server logs do, a last
+// sentence warns that earlier events are missing.
 func (t *Timeline) findCaveats(incidents []*Incident, selection Selection) []string {
 	caveats := []string{}
 	for _, d := range t.logged.defects {

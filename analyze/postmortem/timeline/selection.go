@@ -81,8 +81,9 @@ func pruneIncidents(incidents []*Incident, span Interval) (selected, seenLater [
 	return selected, seenLater
 }
 
-// selectHistory removes the events of the captures that are outside selection, and the errors
-// and gaps that are outside its time.
+// selectHistory applies selection to what the captures show. It removes the events that selection
+// does not match from t.MetadataChanges, and the errors and gaps outside the selected time from
+// t.Errors and t.Gaps.
 func (t *Timeline) selectHistory(selection Selection) {
 	selected := selection.span()
 	isOutside := func(w Window) bool { return !w.interval().overlaps(selected) }
