@@ -170,8 +170,9 @@ func (d *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	return described
 }
 
-// evaluateNodeset adds the details of each member to described, which is the loglet of segment i of
-// the log. If all members are known, it also adds the quorums.
+// evaluateNodeset completes the description of the loglet in segment i of the log. For each member,
+// it records whether the member counts in quorums, accepts writes and may respond. If the states of
+// all members are known, it also sets described.Quorums.
 func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int) {
 	placement := log.Segments[i].Placement
 	checker := cluster.NewChecker(d.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)
@@ -209,9 +210,10 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 	}
 }
 
-// findWriters sets q.writers, q.indispensable and q.copies, which describe the members that a write
-// needs. It takes the writers from q.Observed if that is set, and otherwise selects them with the
-// predicate "accepts".
+// findWriters determines which members of the nodeset a write needs. It sets q.writers to the
+// members that accept writes, q.indispensable to the writers without which there is no write
+// quorum, and q.copies to the number of copies of a record. The writers come from q.Observed if
+// that is set. Otherwise the function accepts selects them.
 func (q *Quorum) findWriters(
 	checker *cluster.Checker, placement *snapshots.Placement, accepts func(cluster.Member) bool,
 ) {
@@ -227,7 +229,8 @@ func (q *Quorum) findWriters(
 	})
 }
 
-// tailOutlook asks the model whether the end of the open segment of a log can be found.
+// tailOutlook returns whether Restate can find the end of the records in the open segment of a log,
+// according to a simulation of the captured cluster.
 func (d *describer) tailOutlook(id cluster.LogID) TailOutlook {
 	scenarios := d.evidence.Scenarios()
 	byMembers := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).FindTail })
