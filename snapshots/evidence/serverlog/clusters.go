@@ -8,8 +8,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Join records that a process became a member of a cluster. The joins of a log identify its
-// cluster before [Merge], which must not be given the logs of several clusters.
+// A Join records that a server process became a member of a cluster. Callers use the joins to sort
+// logs by cluster before they call [Merge], which accepts only the logs of one cluster.
 type Join struct {
 	// Time is when the process started or, if the log lacks its start, when it joined.
 	Time Time
@@ -18,7 +18,7 @@ type Join struct {
 	Cluster     string
 	// Name is the node name, and Address the advertised host and port. Either may be empty.
 	Name, Address string
-	// IsFounding is true for the first start in a new cluster.
+	// IsFounding is true if this was the first start of any node in a newly created cluster.
 	IsFounding bool
 }
 
@@ -42,8 +42,9 @@ func (l *Log) Joins() (joins []Join) {
 	return joins
 }
 
-// fingerprintAt returns the last fingerprint that the server had logged by the given time, or 0. Two
-// copies of one log can end in different clusters, but agree where they overlap.
+// fingerprintAt returns the last cluster fingerprint that the server had logged by the given time,
+// or 0. The time matters for comparing two copies of one log: they can end in different clusters,
+// but agree where they overlap.
 func (l *Log) fingerprintAt(at Time) (fingerprint cluster.Fingerprint) {
 	for i := range l.Messages {
 		if m := &l.Messages[i]; m.Kind == JoinedCluster && m.Time <= at {
@@ -53,7 +54,8 @@ func (l *Log) fingerprintAt(at Time) (fingerprint cluster.Fingerprint) {
 	return fingerprint
 }
 
-// maxClusterChanges limits how often SplitByCluster cuts one log. Only the latest changes count.
+// maxClusterChanges limits how many changes of a server's cluster SplitByCluster considers. If
+// there are more, it uses the latest ones.
 const maxClusterChanges = 64
 
 // maxClusters is the number of clusters beyond which SplitByCluster cuts no log, because callers
@@ -61,16 +63,19 @@ const maxClusterChanges = 64
 const maxClusters = 1 << 10
 
 // SplitByCluster cuts logs wherever their server starts as a member of another cluster, as it does
-// on an empty volume, and sets the Fingerprint of each part. The other files of a server also count,
-// so a rotated file or standard error gets the fingerprint that the server had at that time.
+// on an empty volume, and sets the Fingerprint of each part. It looks for these starts in all files
+// of a server, so a rotated file or standard error gets the fingerprint that the server had at that
+// time.
 //
-// A server logs its fingerprint only when it starts, which may be weeks before its log begins. Such
-// a log is still cut if the logs show that the next cluster was created later: see Log.Precedes.
+// A server logs its fingerprint only when it starts, which may be weeks before its log begins. The
+// fingerprint of its old cluster is then unknown. The log is still cut if the server was already
+// working before its next cluster was created. The older part gets the Fingerprint 0, and
+// Log.Precedes is set.
 //
 // Call SplitByCluster before [Merge].
 func SplitByCluster(logs []*Log) (parts []*Log) {
 	changesIn := make(map[*Log][]Join)
-	foundedAt := make(map[cluster.Fingerprint]Time) // 0 if the logs lack the first start of a cluster
+	foundedAt := make(map[cluster.Fingerprint]Time) // creation times; 0 if the logs do not show one
 	for _, log := range logs {
 		changesIn[log] = clusterChanges(log.Joins())
 		for _, join := range changesIn[log] {
@@ -126,8 +131,9 @@ func (l *Log) firstWork() Time {
 	return first
 }
 
-// nextFounding returns the time and the fingerprint of the first cluster that was created after the
-// given time, or nil if there is none.
+// nextFounding returns a Join that contains only the creation time and the fingerprint of the first
+// cluster that was created after the given time, or nil if there is none. foundedAt maps each
+// cluster to its creation time.
 func nextFounding(foundedAt map[cluster.Fingerprint]Time, after Time) (next *Join) {
 	for fingerprint, at := range foundedAt {
 		if at > after && (next == nil || cmp.Or(cmp.Compare(at, next.Time), cmp.Compare(fingerprint, next.Fingerprint)) < 0) {
@@ -137,9 +143,9 @@ func nextFounding(foundedAt map[cluster.Fingerprint]Time, after Time) (next *Joi
 	return next
 }
 
-// clusterChanges sorts the given joins by time, and returns the first join and each later one whose
-// cluster differs from that of the join before it. Of more than maxClusterChanges results, it keeps
-// the latest. The result reuses the memory of the argument.
+// clusterChanges returns the joins at which a server changed its cluster, in the order of time: the
+// first join, and each later one whose cluster differs from that of the join before it. It returns
+// at most the latest maxClusterChanges of them. It reorders and overwrites the given slice.
 func clusterChanges(joins []Join) []Join {
 	slices.SortStableFunc(joins, func(a, b Join) int { return cmp.Compare(a.Time, b.Time) })
 	joins = slices.CompactFunc(joins, func(a, b Join) bool { return a.Fingerprint == b.Fingerprint })
@@ -148,7 +154,10 @@ func clusterChanges(joins []Join) []Join {
 
 // splitAt splits l at the times of the given cluster changes. It returns one part for each period
 // in which l has lines, with the fingerprint of that period's cluster. Lines that precede all
-// changes belong to the first part.
+// changes belong to the first period.
+//
+// The first change is the zero value if the cluster of the first period is unknown. That part gets
+// the Fingerprint 0, and its Precedes points to the second change.
 func (l *Log) splitAt(changes []Join) (parts []*Log) {
 	if len(changes) == 1 {
 		whole := *l

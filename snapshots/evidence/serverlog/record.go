@@ -75,8 +75,9 @@ func sanitizeName(name string) string {
 // invocationIDPattern matches an invocation id.
 var invocationIDPattern = text.LazyRegexp(`\binv_[0-9A-Za-z]{1,64}\b`)
 
-// decode completes message from the record according to pattern, and calls emit with the result:
-// once, once for each partition or log that the record lists, or not at all if it is irrelevant.
+// decode fills in the fields of message from the record, according to pattern, and passes the
+// result to emit. If the record lists several partitions or logs, it calls emit for each of them.
+// If the record is irrelevant, it does not call emit.
 func (r record) decode(pattern *messagePattern, message Message, emit func(Message)) {
 	message.Kind = pattern.kind
 	message.Peer = parseNodeID(r.valueAfter(pattern.peer))
@@ -124,8 +125,10 @@ func (r record) emitForEachLog(message Message, emit func(Message)) {
 	}
 }
 
-// emitForEachTransition sets the ID and Nodes of message to each partition and former replica set
-// that the record lists, and emits it. The form of ReplicaSetChanged that has fields lists none.
+// emitForEachTransition emits message once for each change of a replica set that the record lists,
+// with ID set to the partition and Nodes to its former replicas. Restate also logs
+// ReplicaSetChanged in a form with separate fields. That form has no such list, and is left to the
+// caller.
 func (r record) emitForEachTransition(message *Message, emit func(Message)) {
 	for transition := range strings.SplitSeq(r.valueAfter("transitions: ["), "), ") {
 		if before, _, moved := strings.Cut(transition, "-> v"); moved {
