@@ -139,9 +139,13 @@ func (s *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss
 	return state.failures.LossWithout(&s.budget, ids...)
 }
 
-// afterMove corrects the loss of the nodes ids for the logs that got a new segment in state, and
-// for their partitions. If no node that is down can be selected, the new nodeset is as good as the
-// old one with all members running, provided that enough log servers and a metadata quorum remain.
+// afterMove adjusts loss, which lists what becomes unavailable while the nodes in ids are down. The
+// simulation uses the captured nodesets, so it can be too pessimistic about the logs that got a new
+// segment in state, and about their partitions.
+//
+// The adjustment applies only if Restate cannot select a node that is down. A new nodeset then
+// counts as the old one with all members running, provided that enough log servers and a metadata
+// quorum remain.
 func (s *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.NodeID) sim.Loss {
 	down := lists.Filter(s.status.Unresponsive, func(other cluster.NodeID) bool { return !s.isRunning(state, other) })
 	maySelectDownNode := slices.ContainsFunc(down, func(other cluster.NodeID) bool {
@@ -318,9 +322,9 @@ func (s *clusterState) lacksQuorum() bool {
 	return s.scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No
 }
 
-// repairableNodes returns the nodes that are down or impaired in state, and can be repaired before
-// downtime: they have their data, no other server took their place, and downtime does not name
-// them.
+// repairableNodes returns the nodes that are down or impaired in state, and that could be repaired
+// before a step causes the given downtime. Such a node still has its data, no other node runs at
+// its address, and it is not in downtime.Nodes.
 func (s *simulator) repairableNodes(state progress, downtime actions.Downtime) []cluster.NodeID {
 	nodes := append(s.status.NodesWith(health.NodesDown), s.status.Impaired...)
 	excluded := slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes)
@@ -373,7 +377,9 @@ func (s *simulator) groupLosses(
 	return groups, total, doubtful
 }
 
-// describeLosses returns one sentence for each group of nodes whose absence loses the same.
+// describeLosses returns sentences that state what is unavailable while each of the given nodes is
+// down. Nodes with the same effect share a sentence. If permanent is true, the sentences speak of a
+// stop instead of a restart.
 func (s *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, permanent bool) message.Message {
 	groups, total, doubtful := s.groupLosses(state, nodes)
 	when := message.Template("While {any} restarts, ")

@@ -178,9 +178,10 @@ func withOneTrim(goals []remedies.Goal) []remedies.Goal {
 	})
 }
 
-// withExclusiveActions keeps all other steps out of a plan that has an exclusive action (see
-// definition.isExclusive). If a numbered goal contains such an action, it replaces every goal by
-// one with the actions of the first such goal. Otherwise it returns goals.
+// withExclusiveActions handles an action that must not be combined with other steps (see
+// definition.isExclusive). It looks for the first goal that contains such an action, ignoring the
+// stage Unnumbered. If there is one, it returns a list as long as goals, in which every goal has
+// the actions of that goal. Otherwise it returns goals unchanged.
 func withExclusiveActions(goals []remedies.Goal) []remedies.Goal {
 	isExclusive := func(action actions.Action) bool { return definitionOf(action.Kind).isExclusive }
 	i := slices.IndexFunc(goals, func(goal remedies.Goal) bool {

@@ -205,8 +205,8 @@ var metadataIsWritable = &precondition{
 	refusal: says(noQuorumRefusal),
 }
 
-// downMembers returns, in ascending order, the nodes that can be started, and that are members of
-// a segment without a write quorum.
+// downMembers returns, in ascending order, the unresponsive nodes that need only a start, and that
+// are in the nodeset of a segment without a write quorum.
 func (m *model) downMembers() []cluster.NodeID {
 	return lists.Filter(m.status.Unresponsive, func(id cluster.NodeID) bool {
 		hasMember := func(segment health.LogPlacement) bool { return slices.Contains(segment.Placement.Nodeset, id) }

@@ -17,8 +17,9 @@ import (
 	"restate-lint/snapshots/evidence/repository"
 )
 
-// QuorumSurvivesRemoval reports whether the planner would take the nodes leaving out of the
-// metadata store as it was captured.
+// QuorumSurvivesRemoval reports whether the metadata store, as captured, is certain to keep its
+// quorum once the given nodes are removed from it. The planner applies the same test before such a
+// removal. The result is true if the cluster was not assessed.
 func QuorumSurvivesRemoval(status *health.Status, leaving ...cluster.NodeID) bool {
 	model := capturedModel(status)
 	return quorumSurvivesRemoval.holds(&model, message.Nodes(leaving...)) == sim.Yes
@@ -315,10 +316,11 @@ var sparesAreReady = &precondition{
 	refusal: says("No replica may be moved while others are catching up."),
 }
 
-// partitionsAwaitingSpare returns, in ascending order, the partitions with a replica that may have
-// to take over when the given nodes are drained, but is not ready yet. A replica that is not active
-// counts only if the cluster is merely recovering from a restart. Otherwise that replica may be
-// waiting for a repair.
+// partitionsAwaitingSpare returns, in ascending order, the partitions to wait for before the given
+// nodes are drained. Each has a replica that may have to take over, but is not ready yet.
+//
+// A replica that is not active may be waiting for a repair instead of catching up. It therefore
+// counts only if the cluster is merely recovering from a restart (see health.Status.MustWait).
 func (m *model) partitionsAwaitingSpare(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
 	isRecovering := m.status.MustWait()
 	for _, spare := range m.status.AwaitedSpares(health.Drain, nodes...) {
@@ -336,9 +338,11 @@ func (m *model) unprotectedPartitions() []cluster.PartitionID {
 	})
 }
 
-// quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
-// another member takes over. A lost quorum cannot be restored by a command, so the nodes that
-// earlier steps start or repair do not count: the next capture has to show them working.
+// quorumSurvivesRemoval requires that the metadata store keeps its quorum without Args.Nodes. It
+// also holds if these are the last members, and a step has added a member to take over.
+//
+// Nodes that earlier steps start or repair do not count towards the quorum until a new capture
+// shows them working, because no command can restore a lost quorum.
 var quorumSurvivesRemoval = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		if !model.isAssessed() || model.takesOverMetadata(args.Nodes) {

@@ -14,10 +14,13 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// otherCopiesAreReadable requires that the capture shows the other running nodeset members at work.
-// Once Args.Nodes count as empty, a record that no working node has is permanently lost, so a
-// repair that the plan only assumes does not count. The fork of the plan covers the members that
-// are down.
+// otherCopiesAreReadable guards an empty start of Args.Nodes. If they may hold records, it requires
+// that no other log server that may hold records is starting or impaired in the capture. Once
+// Args.Nodes count as empty, a record that no working node has is permanently lost, so a repair
+// that is only planned does not count.
+//
+// Log servers that are down are not checked here. For them, the plan forks on whether their disks
+// still exist.
 var otherCopiesAreReadable = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		if !model.mayHoldRecords(args.Nodes...) {
@@ -136,9 +139,11 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 // maxRestored limits the missing nodes that restoreEnough considers.
 const maxRestored = 16
 
-// restoreEnough returns the actions that bring back enough of the candidates for the function
-// suffices to return true. It includes the candidates that only need a repair or a start, and of
-// the others only those that are needed. It returns nil if the candidates do not suffice.
+// restoreEnough chooses which of the candidates to bring back, and returns the actions that do so.
+// The function suffices reports whether a set of nodes is enough. A candidate that needs only a
+// repair or a start is chosen even if it is not needed. One that needs a more drastic remedy is
+// chosen only if it is. At most maxRestored nodes are chosen, and the result is nil if they are not
+// enough.
 func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) actions.List {
 	chosen := lists.Filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
 	slices.SortStableFunc(chosen, func(a, b cluster.NodeID) int { return cmp.Compare(m.remedyFor(a), m.remedyFor(b)) })

@@ -32,8 +32,8 @@ var nodesetsAreKnown = &precondition{
 // proofIsPossible requires enough evidence to prove that a seal would lose no acknowledged record.
 // It fails if some nodesets were not read, and a known nodeset has a member whose records a seal
 // may miss, such as an absent or disabled one (see health.Status.ExcludedMembers). The unread
-// segments probably have that member too. They may be exposed, or have the member as their
-// sequencer.
+// segments probably have that member too. Sealing one of them may then lose records, or the member
+// may be its sequencer.
 var proofIsPossible = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(model.status.ShowsAllNodesets() || len(model.status.ExcludedMembers()) == 0)
@@ -86,9 +86,10 @@ func (m *model) hasSeveralCaptures() bool {
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.MayBeCapture })
 }
 
-// removalIsSafe requires that no open segment with one of Args.Nodes as a member is exposed once
-// those nodes are removed. It is established by moving the logs. A running sequencer does not make
-// the removal acceptable, because the logs can be moved first.
+// removalIsSafe guards the removal of Args.Nodes. It fails if one of them is a member of an open
+// segment that would be exposed without them, which means that a seal could miss acknowledged
+// records. It is established by giving those logs new segments. It fails even while the sequencer
+// runs and could supply the tail, because the logs can get new segments first.
 var removalIsSafe = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(len(model.logsExposedByRemoval(args.Nodes)) == 0)
@@ -134,10 +135,10 @@ func (m *model) moveNow(logs []cluster.LogID) actions.List {
 	return actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...))
 }
 
-// sequencersAreSpared keeps a step from taking down a node while a log depends on its running
-// sequencer. It requires that all covered logs have been moved, wherever their sequencers run. It
-// also holds if all of Args.Nodes were already down in the capture. An empty Args.Nodes means any
-// node.
+// sequencersAreSpared keeps a step from taking down a node while some log can be sealed safely only
+// with its running sequencer (see coveredLogs). It requires that all such logs have new segments,
+// even those whose sequencers run on other nodes. It also holds if all of Args.Nodes were already
+// down in the capture. An empty Args.Nodes means any node.
 var sequencersAreSpared = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		wereDown := len(args.Nodes) > 0 && !slices.ContainsFunc(args.Nodes, model.status.IsUp)
@@ -151,10 +152,13 @@ var sequencersAreSpared = &precondition{
 	},
 }
 
-// foreignNodesMayStop requires that none of Args.Nodes, which have foreign data, runs the sequencer
-// of a covered log. If some do, the step is replaced by one that stops only the other nodes. If all
-// do, the plan says to keep them running for now. The precondition always holds while a start is
-// unsafe, because the warning against stops then makes an exception for the steps of the plan.
+// foreignNodesMayStop guards the step that stops Args.Nodes because they have foreign data. It
+// requires that none of them runs a sequencer that a log needs for a safe seal (see coveredLogs).
+// If some do, the step is replaced by one that stops only the other nodes. If all do, the plan says
+// to keep them running for now.
+//
+// The precondition always holds while a start is unsafe, because the warning against stops then
+// makes an exception for the steps of the plan.
 var foreignNodesMayStop = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(model.isStartUnsafe() || !lists.Overlap(args.Nodes, model.neededSequencers()))
@@ -168,9 +172,10 @@ var foreignNodesMayStop = &precondition{
 	},
 }
 
-// stopsAreAllowed requires that all covered logs have been moved. It guards the step that kills a
-// process which counts as down but may be hung, because the prohibition of stops makes no exception
-// for such a process.
+// stopsAreAllowed requires that no log still depends on its running sequencer for a safe seal (see
+// coveredLogs). It guards the step that kills a process which counts as down but may be hung. While
+// such a log exists, stops are forbidden, and that prohibition makes no exception for a hung
+// process.
 var stopsAreAllowed = &precondition{
 	holds:   func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.coveredLogs()) == 0) },
 	refusal: says("The process on {any} may be hung, but no process may be killed before the logs have new segments."),
@@ -180,8 +185,9 @@ var stopsAreAllowed = &precondition{
 // neededSequencers returns, in ascending order, the nodes that run the sequencers of coveredLogs.
 func (m *model) neededSequencers() []cluster.NodeID { return m.status.SequencersOf(m.coveredLogs()) }
 
-// coveredLogs returns the logs that still depend on their running sequencers for a safe seal: those
-// of the condition health.SequencerNeeded that no step is certain to have sealed.
+// coveredLogs returns the logs that can be sealed safely only while their sequencers run. These are
+// the logs of health.Status.CoveredLogs, except those that an earlier step is certain to have
+// sealed.
 func (m *model) coveredLogs() []cluster.LogID { return m.unmoved(m.status.CoveredLogs()) }
 
 // unmoved returns the given logs, without those whose captured open segment a step is certain to
@@ -191,8 +197,8 @@ func (m *model) unmoved(logs []cluster.LogID) []cluster.LogID {
 }
 
 // isFirstToRestOnSequencers reports whether a step for entry would be the first in the plan that
-// may lead to a seal, and some logs are still covered. That step is safe only if their sequencers
-// are still running.
+// may lead to a seal, while some logs still depend on their sequencers for a safe seal (see
+// coveredLogs). That step is safe only if these sequencers are still running.
 func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 	mayLeadToSeal := func(kind actions.Kind) bool { return definitionOf(kind).mayLeadToSeal() }
 	return entry.mayLeadToSeal() && len(m.coveredLogs()) > 0 && !slices.ContainsFunc(m.actions, mayLeadToSeal)
@@ -212,10 +218,12 @@ const (
 
 func (m *model) isStartUnsafe() bool { return m.status.Has(health.StartUnsafe) }
 
-// withoutRecovery returns goals unchanged, unless a start is unsafe. In that case it returns a copy
-// in which each goal keeps only the actions that preservingPart allows, and ends with ReadGuide.
-// Goals of the stage Repair also get the action PreserveCluster. A goal stays as it is if all its
-// actions are allowed and independent.
+// withoutRecovery restricts the given goals to preserving data while starting a node can lose
+// writes (health.StartUnsafe). At any other time it returns them unchanged.
+//
+// In the copy that it returns, each goal keeps only the actions that preservingPart allows, and
+// ends with ReadGuide. Goals of the stage Repair also get the action PreserveCluster. A goal stays
+// as it is if all its actions are allowed, and AreIndependent is true of them.
 func (m *model) withoutRecovery(goals []remedies.Goal) []remedies.Goal {
 	if !m.isStartUnsafe() {
 		return goals

@@ -18,8 +18,9 @@ import (
 
 // This file has the preconditions for sealing and trimming segments that have lost members.
 
-// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs, or else all members
-// that can still return. A segment that lacks only absent members is left to ifTrimFails.
+// trimHasWriteQuorums guards the trim of Args.Logs. It fails if one of their segments has no write
+// quorum, and has a member that can still be brought back. It does not fail for a segment whose
+// missing members are all absent: the trim is tried, and ifTrimFails plans what follows.
 var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
 	(*model).segmentsWithoutWriteQuorum,
 	(*model).trimAwaitsMember)
@@ -43,15 +44,18 @@ const sealRefusal = "{Log names} must not be reconfigured, because " +
 // found. A failed seal stops a log that was working: see [sim.LogOutlook].
 var logsCanBeSealed = quorumPrecondition(sealRefusal, (*model).unsealableSegments, (*model).cannotSeal)
 
-// writableLogsCanBeSealed is logsCanBeSealed for a change of the log configuration, after which
-// Restate seals all logs by itself. That cannot harm a log that has already stopped.
+// writableLogsCanBeSealed is like logsCanBeSealed, but ignores the logs that are not known to
+// accept writes. It guards a change of the log configuration, after which Restate seals all logs by
+// itself. A failed seal cannot harm a log that has already stopped.
 var writableLogsCanBeSealed = quorumPrecondition(sealRefusal, (*model).unsealableSegments,
 	func(model *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
 		return model.cannotSeal(s, segment, restored) && s.LogWritable(segment.Log) == sim.Yes
 	})
 
-// membersAreObserved requires that the answer of logsCanBeSealed rests on known nodesets, whose
-// members were seen running.
+// membersAreObserved makes the operator check that the nodeset members are up, if the capture lacks
+// the evidence for logsCanBeSealed. It is unknown if the cluster was not assessed, if the capture
+// does not show which nodes run, or if the last nodeset of one of Args.Logs is unknown. It holds
+// otherwise.
 var membersAreObserved = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		hasUnknownNodeset := func(id cluster.LogID) bool {
@@ -121,12 +125,14 @@ func logsPrecondition(refusal message.Template, failing func(*model) []cluster.L
 	}
 }
 
-// A quorumTest reports whether segment lacks a quorum in scenario, where the nodes restored work.
+// A quorumTest reports whether segment lacks a quorum in scenario. The parameter restored lists the
+// nodes that the scenario assumes to have been brought back.
 type quorumTest func(model *model, scenario *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool
 
-// quorumPrecondition returns the precondition that lacksQuorum is false, in every scenario, for
-// those of the candidates that belong to Args.Logs. It is established by bringing back their
-// members.
+// quorumPrecondition returns a precondition that requires a quorum in some segments of Args.Logs.
+// The function candidates returns the segments to test. The precondition fails if lacksQuorum is
+// true for one of them in any scenario. It is established by bringing back members of these
+// segments.
 func quorumPrecondition(
 	refusal message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum quorumTest,
 ) *precondition {
@@ -142,8 +148,8 @@ type quorumCheck struct {
 	lacksQuorum quorumTest
 }
 
-// failingSegments returns the candidates in logs that lack a quorum in some scenario, even with the
-// nodes restored. An empty list means all logs.
+// failingSegments returns the candidate segments of the given logs that lack a quorum in some
+// scenario, even if the nodes in restored are brought back. An empty list of logs means all logs.
 func (c quorumCheck) failingSegments(
 	model *model, logs []cluster.LogID, restored ...cluster.NodeID,
 ) []health.LogPlacement {
@@ -202,9 +208,10 @@ func (p precondition) forAllLogs() *precondition {
 	return &p
 }
 
-// snapshotsCanCoverLogs requires that the partitions of Args.Logs can get past the records that
-// only absent nodes had. Measured with Restate 1.8.1: otherwise no snapshot succeeds, however often
-// it is tried.
+// snapshotsCanCoverLogs requires that no partition of Args.Logs is stuck waiting for records that
+// may be only on absent nodes. Measured with Restate 1.8.1: no snapshot of such a partition
+// succeeds, however often it is tried. The precondition holds once a step has brought back any
+// node, because that node may have the records, or a replica.
 var snapshotsCanCoverLogs = logsPrecondition(
 	"{Log names} cannot be trimmed, because no replica gets past the records of the absent nodes.",
 	func(model *model) []cluster.LogID {

@@ -54,7 +54,7 @@ func (m *model) membersOfOpenSegments(ids []cluster.NodeID) []cluster.NodeID {
 	})
 }
 
-// noLogIsStuck requires that no open segment needs a lost disk to find its tail (see stuckLogs). A
+// noLogIsStuck requires that no log needs a lost disk to seal its open segment (see stuckLogs). A
 // trim cannot repair such a log, and a restart may stop the last process that knows its records.
 var noLogIsStuck = &precondition{
 	holds:     func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.stuckLogs()) == 0) },
@@ -129,9 +129,10 @@ func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
 	return slices.Concat(actions.MarkDataLoss.UnlessEmpty(message.Nodes(selectable...)), move)
 }
 
-// varyCheckNodesets adds the check that no open segment has one of Args.Nodes as a member, with
-// which the operator confirms emptyStartIsSafe. It omits the check if earlier steps, which included
-// it, have already allowed all these nodes to start empty.
+// varyCheckNodesets makes the operator check, before an empty start, that no open segment has one
+// of Args.Nodes as a member. That confirms emptyStartIsSafe on the real cluster. It omits the check
+// if earlier steps have already allowed all these nodes to start empty, because those steps
+// included it.
 func varyCheckNodesets(entry *definition, model *model, args *message.Args) message.Message {
 	if !lists.IsSubset(args.Nodes, model.mayStartEmpty) {
 		entry.addOwnCheck(checkNoNodesetHas("the empty disk"))
@@ -150,8 +151,10 @@ func varyCheckFullCapture(entry *definition, model *model, _ *message.Args) mess
 	return message.Nodes(members...).Format(emptyStartProhibition + " See `" + lostDiskGuideCommand + "`.")
 }
 
-// rejoinActions returns the action that gives Args.Nodes their votes back once they run with an
-// empty disk. Restate usually adds them to narrow nodesets by itself. Otherwise see widenNodesets.
+// rejoinActions returns the action that adds the metadata servers among Args.Nodes to the metadata
+// store again, once they run with empty disks. It returns no action for the nodesets, because
+// Restate usually adds these nodes to nodesets that are too small by itself. If it does not,
+// widenNodesets in package remedies provides the action.
 func rejoinActions(model *model, args message.Args) actions.List {
 	voters := lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
 		node := model.nodes().Get(id)
@@ -180,8 +183,9 @@ func (m *model) absentMembers(placement *snapshots.Placement) []cluster.NodeID {
 	return lists.Filter(placement.Nodeset, m.status.IsAbsent)
 }
 
-// idsAreNoSequencers requires that no open segment names one of the absent Args.Nodes as its
-// sequencer, so that they can return while workers run.
+// idsAreNoSequencers guards the return of the absent nodes Args.Nodes to a cluster whose workers
+// are running. It requires that no open segment records one of them as its sequencer. It is
+// established by giving those logs new segments.
 var idsAreNoSequencers = establishedBy(
 	"{nodes} must not start while an open segment names {it|one of them} as its sequencer.",
 	func(model *model, args message.Args) actions.List {
@@ -208,11 +212,13 @@ func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []clust
 // restart stopped all partitions before the return, and none once the node had its vote and was in
 // the open nodesets again.
 
-// planReturnBeforeRestarts moves the return of a node ahead of the first queued action, if that
-// action needs restarts to set the snapshot destination, and the return reduces their downtime. It
-// adds the steps for one queued part of the return, and reports whether it did so. The order stays
-// as it is if a precondition of the return cannot be established yet, or if the trim would be
-// withheld afterwards.
+// planReturnBeforeRestarts lets a node return to the cluster before the workers restart, if that
+// reduces the downtime of the restarts. It applies if the first queued action needs restarts to set
+// the snapshot destination. It then adds the steps for one queued action of the return (see
+// precedesRestarts), and reports whether it did so.
+//
+// It changes nothing if a precondition of that action cannot be established yet, or if the queued
+// trim would be withheld afterwards.
 func (r *run) planReturnBeforeRestarts() bool {
 	if !r.model.needsRepositoryRestarts(r.queue[0].Kind) {
 		return false
@@ -326,8 +332,9 @@ func (m *model) returnedMembers() []cluster.NodeID {
 	return lists.Filter(returned, func(id cluster.NodeID) bool { return sizeWithout(id) < sizeWithout() })
 }
 
-// returnIsComplete makes the operator check that earlier steps which added nodes to the metadata
-// store or to the nodesets have taken effect. It is unknown after such a step, and holds otherwise.
+// returnIsComplete makes the operator check that nodes have really rejoined the metadata store or
+// the nodesets. It is unknown, and so becomes a check, if an earlier step has added nodes to
+// either. It holds otherwise.
 var returnIsComplete = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		if model.hasDone(actions.JoinMetadataStore, actions.UseAllLogServers) {

@@ -44,13 +44,14 @@ var segmentsHaveRoom = &precondition{
 	harm:    health.StoreDefect,
 }
 
-// isMakingRoom reports whether the plan already contains the step MakeRoomForLogMetadata. If that
-// step is in the first stage that has steps, the later stages are left to the next report, because
-// only a new capture shows whether nodes may restart.
+// isMakingRoom reports whether the plan already contains the step MakeRoomForLogMetadata, for log
+// metadata that has reached a size limit. If no earlier stage has steps, the plan ends with the
+// stage of that step, because only a new capture shows whether nodes may restart.
 func (m *model) isMakingRoom() bool { return m.hasDone(actions.MakeRoomForLogMetadata) }
 
-// adviseIfNoRoom is a variant for the last step of a plan. If the plan makes room for the log
-// metadata, it adds what to do if that is impossible without a restart.
+// adviseIfNoRoom is a variant for the last step of a plan. It applies if the plan contains the step
+// MakeRoomForLogMetadata, and adds that no repair is known if that step is impossible without a
+// restart.
 func adviseIfNoRoom(_ *definition, model *model, _ *message.Args) message.Message {
 	if !model.isMakingRoom() {
 		return nil

@@ -107,8 +107,10 @@ func (m *model) mayTrimLackFinding() bool {
 // stand-in.
 const stuckTrimGuideCommand = guideCommand + "/if-the-trim-is-stuck"
 
-// standInProcedure returns the steps that follow SnapshotForStandIn, which has their preconditions.
-// Any log may select a stand-in for a new segment, so they apply to all logs.
+// standInProcedure returns the actions that trim the logs with a stand-in, a temporary empty log
+// server with the id of an absent node. They follow the step SnapshotForStandIn, whose
+// preconditions guard the whole procedure. They apply to all logs, because any log may select the
+// stand-in for a new segment.
 func standInProcedure(model *model, args message.Args) actions.List {
 	return actions.List{
 		actions.StartStandIn.For(args),
@@ -120,8 +122,8 @@ func standInProcedure(model *model, args message.Args) actions.List {
 	}
 }
 
-// blockedSegments returns the placements in logs that have no write quorum, even with the nodes
-// restored. An empty list means all logs.
+// blockedSegments returns the segments of the given logs that have no write quorum, even if the
+// nodes in restored are brought back. An empty list of logs means all logs.
 func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID) []health.LogPlacement {
 	segments := m.segmentsWithoutWriteQuorum()
 	if len(segments) == 0 {
@@ -134,8 +136,12 @@ func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID
 	})
 }
 
-// ifTrimFails returns the action that follows the trim of Args.Logs if one of their segments has no
-// write quorum. It returns nil otherwise, and during an outage, which no stand-in ends.
+// ifTrimFails returns the action to take if the trim of Args.Logs keeps failing because a segment
+// has no write quorum. Depending on the capture, that action asks for a full capture, starts the
+// procedure with a stand-in, drops the segments, or states that no repair is known.
+//
+// It returns nil if all segments have a write quorum. It also returns nil during an outage, because
+// a stand-in would not end the outage.
 func ifTrimFails(model *model, args message.Args) actions.List {
 	blocked := model.blockedSegments(args.Logs)
 	members := health.MembersOf(blocked)
@@ -190,8 +196,10 @@ func (m *model) hasNoSurvivingRecord(segment noderefs.Segment) bool {
 	return segment.State != noderefs.Open && !slices.ContainsFunc(segment.Metadata().Placement.Nodeset, mayHaveRecord)
 }
 
-// clusterServes requires that the capture shows the partitions at work, and that no step has had to
-// bring back a node. A result that the plan only assumes does not justify an empty member.
+// clusterServes guards the start of a stand-in, an empty log server with the id of an absent node.
+// It requires that the captured cluster is available, and that no log server is starting or
+// impaired. It also fails if an earlier step has had to bring back a node, because the plan only
+// assumes that this step succeeds.
 var clusterServes = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		isServing := model.status.Service == health.ServiceAvailable || model.status.Service == health.Degraded
@@ -202,8 +210,10 @@ var clusterServes = &precondition{
 	mayPass: true,
 }
 
-// onlyOldSegmentsRemain requires that no open segment names Args.Nodes, that a plain trim was tried
-// on every log that does, and that all logs can move off a stand-in afterwards.
+// onlyOldSegmentsRemain guards the start of a stand-in for the absent nodes Args.Nodes. It requires
+// that no open segment has one of them as a member or as its sequencer, and that a step has tried
+// to trim every log whose records they may hold. All logs must also be able to get new segments, so
+// that they can leave the stand-in afterwards.
 var onlyOldSegmentsRemain = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		open := model.logsWithOpenSegment(func(segment *snapshots.Segment) bool {
@@ -229,10 +239,10 @@ const (
 	needlessIfBack     = "This is needless if you expect {nodes} back at any moment."
 )
 
-// replicasAreSaved requires that a step has saved the records that running replicas have only in
-// memory (health.CannotReplay), by a snapshot or a flush. It always holds during an outage, which
-// has to end first. Measured with Restate 1.8.1: the replicas of a node that joined before the
-// snapshot never caught up.
+// replicasAreSaved requires that a snapshot or a flush has saved the records that running replicas
+// have only in memory (health.CannotReplay). Measured with Restate 1.8.1: the replicas of a node
+// that joined before the snapshot never caught up. The precondition always holds during an outage,
+// because the outage has to end first.
 var replicasAreSaved = establishedBy("No step saves the records that only the running replicas have.",
 	func(model *model, _ message.Args) actions.List {
 		if model.hasOutage() || areReplicasSaved(model, message.Args{}) {
@@ -253,10 +263,13 @@ var lostSegmentsAreDropped = establishedBy(undroppedRefusal, func(model *model, 
 	return actions.DropLostSegments.UnlessEmpty(model.lostSegmentsOf(args.Logs))
 })
 
-// emptyStartFollowsDrop requires that the segments whose only member is one of Args.Nodes, and has
-// lost their records, are dropped before that node starts empty. Otherwise the plan would give up
-// the disk although the drop may turn out to be impossible. The exception is an outage in which
-// each affected partition has an active replica, because the start may end the outage.
+// emptyStartFollowsDrop guards an empty start of Args.Nodes. It applies if one of them is the only
+// member of a segment, and has lost that segment's records. It requires that such segments are
+// first dropped from the log metadata. Otherwise the plan would give up the disk although the drop
+// may turn out to be impossible.
+//
+// The drop need not come first during an outage in which each affected partition has an active
+// replica, because the start may end the outage.
 var emptyStartFollowsDrop = establishedBy(undroppedRefusal, func(model *model, args message.Args) actions.List {
 	lost := model.lostSegmentsOf(nil)
 	if !lists.Overlap(lost.Nodes, args.Nodes) || model.hasOutage() && model.hasActiveReplicas(lost.Logs) {
@@ -267,9 +280,9 @@ var emptyStartFollowsDrop = establishedBy(undroppedRefusal, func(model *model, a
 
 const undroppedRefusal = "No step deletes the segments whose only member has lost them."
 
-// lostSegmentsOf returns the arguments for a drop. Logs are those of the given logs in which the
-// only member of a segment has lost its records, and Nodes are these members (see lostOnlyMembers).
-// An empty list means all logs.
+// lostSegmentsOf returns the arguments for the action DropLostSegments. Args.Logs are those of the
+// given logs that have a segment whose only member has lost its records, and Args.Nodes are these
+// members (see lostOnlyMembers). An empty list of logs means all logs.
 func (m *model) lostSegmentsOf(logs []cluster.LogID) message.Args {
 	var nodes []cluster.NodeID
 	affected := m.logsWhere(func(p *durability.Partition) bool {
@@ -304,8 +317,9 @@ func (m *model) lostOnlyMembers(log *snapshots.Log) (ids []cluster.NodeID) {
 	return ids
 }
 
-// replicasHaveLostRecords requires that a full capture shows no outage, and an active replica of
-// the partition of each of Args.Logs. Only such a replica can create a snapshot that covers the
+// replicasHaveLostRecords requires that the replicas still have the records of the segments that a
+// step would drop from Args.Logs. A full capture must show no outage, and an active replica for the
+// partition of each of these logs. Only such a replica can create a snapshot that covers the
 // segments.
 var replicasHaveLostRecords = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
@@ -357,8 +371,9 @@ var openSegmentsHaveMoved = establishedBy("{Log names} cannot be trimmed while a
 			actions.MoveLogWrites.UnlessEmpty(message.Logs(open...)))
 	})
 
-// resumeAfterDrop returns the action that makes the running nodes read-write again, which
-// openSegmentsHaveMoved has made read-only. It skips the nodes whose removal the plan prepares.
+// resumeAfterDrop returns the action that follows a drop of segments, and undoes the drain for
+// openSegmentsHaveMoved: the running nodes that were made read-only become read-write again. It
+// skips the nodes whose removal the plan prepares.
 func resumeAfterDrop(model *model, args message.Args) actions.List {
 	return actions.UndoDrainForDrop.UnlessEmpty(message.Nodes(lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
 		return model.mayBeSelected(id) && !model.isDown(id) && !slices.Contains(model.leaving, id)

@@ -24,10 +24,11 @@ const awaitUngatedPermission = "Go on only if it says YES, or makes an exception
 
 const whatIfCommand = "restate-lint whatif --without {} " + newCapture
 
-// addRestartInstructions completes a step that restarts nodes one at a time. An ungated step, and
-// the step that sets the snapshot destination, get detailed instructions in step.Round. Other steps
-// get a warning if a replica that would have to take over is behind. addDowntimeWarning must have
-// been called for the step.
+// addRestartInstructions completes a step that restarts nodes one at a time. Two kinds of step get
+// detailed instructions in step.Round: the step that sets the snapshot destination, and a step that
+// goes ahead although the command whatif refuses its restarts (see mayRestartUngated). Outside an
+// outage, other steps get a warning if a replica that would have to take over is behind.
+// addDowntimeWarning must have been called for the step.
 func (m *model) addRestartInstructions(step *actions.Step) {
 	var nodes []cluster.NodeID
 	if m.isAssessed() {
@@ -115,7 +116,7 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 // acknowledged write, with a removed member in sealed segments only. The end of a sealed segment is
 // recorded in the log metadata, so a restart cannot change it.
 
-// isGateClosedByRisk reports whether the restart gate would refuse restarts at this point of the
+// isGateClosedByRisk reports whether the command whatif would refuse restarts at this point of the
 // plan because data is at risk. That is the case if the captured cluster has such a risk but no
 // outage, and no step so far is expected to end the risk.
 func (m *model) isGateClosedByRisk() bool {
@@ -128,17 +129,17 @@ func (m *model) isGateClosedByRisk() bool {
 	return !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
 }
 
-// mayRestartUngated reports whether a step may restart the given nodes although the gate refuses
-// because data is at risk. It is false if the gate does not refuse for that reason. An empty list
-// means any node.
+// mayRestartUngated reports whether a step may restart the given nodes although the command whatif
+// refuses because data is at risk. It is false if whatif does not refuse for that reason. An empty
+// list means any node.
 //
-// The restart must be unable to lose a write: all nodesets were read, no log is still covered, no
-// open segment has an absent or disabled member, and no prohibition against restarting these nodes
-// remains.
+// The restart must be unable to lose a write: all nodesets were read, no log still depends on its
+// running sequencer for a safe seal, no open segment has an absent or disabled member, and no
+// prohibition against restarting these nodes remains.
 //
-// A stated prohibition counts even after its repair, because only a new capture shows that the
-// repair has succeeded. The exception is the prohibition that ends when the logs move, because the
-// operator can check that they have new segments.
+// A prohibition that the verdict prints counts even after the step that repairs its cause, because
+// only a new capture shows that the repair has succeeded. The exception is the prohibition that
+// ends when the logs get new segments, because the operator can check that.
 func (m *model) mayRestartUngated(nodes []cluster.NodeID) bool {
 	if !m.isGateClosedByRisk() || !m.status.ShowsAllNodesets() {
 		return false
@@ -154,9 +155,12 @@ func (m *model) logsOpenOnExcludedNodes() []cluster.LogID {
 	return m.unmoved(logs)
 }
 
-// logsHaveLeftExcludedNodes requires that the logs whose open segments have an absent or disabled
-// member are moved before an ungated restart. It also holds if they cannot be moved at once, or if
-// the capture does not prove that there are enough log servers for a new segment.
+// logsHaveLeftExcludedNodes guards the restarts that the command whatif would refuse because data
+// is at risk. It requires that each log whose open segment has an absent or disabled member first
+// gets a new segment.
+//
+// The requirement is waived if a precondition for these new segments fails, or if the capture does
+// not prove that there are enough log servers for them.
 var logsHaveLeftExcludedNodes = establishedBy(
 	"The steps that restart nodes are left out, because open segments have absent members.",
 	func(model *model, _ message.Args) actions.List {
@@ -167,10 +171,12 @@ var logsHaveLeftExcludedNodes = establishedBy(
 	},
 ).untilNextCapture()
 
-// markUngated sets step.IsUngated, and adds what the operator has to know and check for a restart
-// that the gate refuses. It warns if a restart causes an outage while nodes that earlier steps
-// start are still down. It also adds a check that the open nodesets no longer contain absent or
-// disabled members. nodes are the nodes that the step restarts.
+// markUngated sets step.IsUngated, for a step whose restarts go ahead although the command whatif
+// refuses them. nodes are the nodes that the step restarts.
+//
+// If earlier steps start some nodes, and a restart would cause an outage until those are up, it
+// adds a warning, unless a check of the step already covers those nodes. If open nodesets contain
+// absent or disabled members, it makes the operator check that they no longer do.
 func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 	step.IsUngated = true
 	started := lists.Filter(m.repaired, m.status.IsUnresponsive)
@@ -191,9 +197,9 @@ func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 // because it may be the node that was restarted last.
 //
 // Otherwise the result is true if the storage state of the node keeps it from starting. It is also
-// true if steps[i] or a later step gives up its disk, brings it back, or removes it. A removal
-// counts only if the node's process has stopped. Fallbacks and the steps of another branch do not
-// count.
+// true if steps[i] or a later step gives up the node's disk, brings the node back, or removes the
+// node. A removal counts only if the node's process has stopped. Steps of the other branch do not
+// count, nor do fallbacks, which the operator takes only if a node does not start.
 func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cluster.NodeID) bool {
 	names := func(step actions.Step) bool {
 		return slices.Contains(step.Args.Nodes, id) || slices.Contains(step.Args.OtherNodes, id)

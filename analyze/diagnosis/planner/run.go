@@ -14,9 +14,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A run follows the steps of a plan on the model, along one branch. A copy is
-// independent of the original, because the lists are only appended to after slices.Clip, or
-// replaced.
+// A run is the planner's state while it adds steps to one branch of a plan: the queued actions, the
+// steps so far, and the model after these steps. A copy is independent of the original, because
+// each list is either replaced, or appended to only after slices.Clip.
 type run struct {
 	model model
 	// branch and when are those of the next steps. They are empty before the fork.
@@ -76,7 +76,8 @@ type doneStep struct {
 	follows       int
 }
 
-// An assignment states that the step with an index in run.done belongs to some goals.
+// An assignment records which goals a step serves. step is an index in run.done, and goals are
+// indexes in run.goals.
 type assignment struct {
 	step   int
 	goals  []int
@@ -111,8 +112,9 @@ const maxSteps = 50
 
 func (r *run) isStageFull() bool { return len(r.done)-r.stageStart >= maxSteps }
 
-// planStage adds the steps for the goals with the indexes members. It returns the runs that have
-// them: r itself, after the run of the first branch if the stage forks.
+// planStage adds the steps of one stage. members are the indexes of the stage's goals in r.goals.
+// If the stage forks, it returns a new run for the branch DiskKept, followed by r, which has become
+// the branch DiskLost. Otherwise it returns only r.
 func (r *run) planStage(members []int) []*run {
 	r.beginStage(members)
 	straight := r.clone() // an attempt without a fork
@@ -196,9 +198,10 @@ func (r *run) placeOrExplain(action queuedAction) {
 	}
 }
 
-// dropBlockedLogs removes the logs of r.refusals from an action whose entry sets isPerLog, and
-// queues each refusal that applied. It returns false if no log remains, so that the action needs no
-// step. Other actions stay unchanged.
+// dropBlockedLogs removes from action the logs for which an earlier step was withheld (see
+// run.refusals). It queues each refusal that caused a removal, so that the plan explains the gap.
+// It returns false if no log remains, so that the action needs no step. It changes only actions
+// whose catalog entry sets isPerLog.
 func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	if len(r.refusals) == 0 || !definitionOf(action.Kind).isPerLog {
 		return true
@@ -222,7 +225,9 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	return len(logs) > 0
 }
 
-// mergeGoals returns the actions that the goals with the indexes members have, merged and in order.
+// mergeGoals returns the queue for one stage: the actions of its goals, in the order of their
+// steps. Actions that one step can carry out are merged. members are the indexes of the stage's
+// goals in goals.
 func mergeGoals(goals []remedies.Goal, members []int) (queue []queuedAction) {
 	type request struct {
 		action     *actions.Action
@@ -352,9 +357,10 @@ func (r *run) stepThatAchieved(holds func(*model) bool) int {
 // maxDepth limits how many steps can wait for each other's preconditions.
 const maxDepth = 8
 
-// place adds a step for the action, after the steps that establish its preconditions. If one
-// cannot be established, it returns the action that states what remains, and the run must be
-// discarded. depth is the number of steps that wait for this one.
+// place adds a step for the action, after the steps that establish its preconditions. If a
+// precondition cannot be established, it returns the action that the plan should print instead, and
+// the caller must discard the run. depth is the depth of the recursion: the number of steps that
+// wait for this one.
 func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
 	entry := definitionOf(action.Kind)
 	start := len(r.done)
@@ -409,8 +415,9 @@ func (r *run) withNextTrim(action queuedAction) queuedAction {
 	return action
 }
 
-// placeAll merges and orders the actions of list, and places them for goals, ahead of the queue. It
-// stops at the first action that cannot be placed. depth and the result are as for place.
+// placeAll merges and orders the actions of list, and calls place for each, without waiting for the
+// queued actions. The new steps are assigned to the given goals. It stops at the first action that
+// cannot be placed. depth and the result are as for place.
 func (r *run) placeAll(list actions.List, goals []int, depth int) (unrepaired *actions.Action) {
 	for _, merged := range mergeGoals([]remedies.Goal{{Actions: list}}, []int{0}) {
 		action := r.withdraw(merged.Action, goals)
@@ -422,8 +429,8 @@ func (r *run) placeAll(list actions.List, goals []int, depth int) (unrepaired *a
 }
 
 // prerequisitesOf returns the indexes in r.done of the steps that establish the preconditions of
-// action. These are all steps from the index start on, which were placed for the action, and any
-// earlier step that made one of its preconditions hold.
+// action. The steps in r.done[start:] were added for that purpose, so all of them are included. So
+// is any earlier step that made one of the preconditions hold.
 func (r *run) prerequisitesOf(action *actions.Action, start int) (prerequisites []int) {
 	for i := start; i < len(r.done); i++ {
 		prerequisites = append(prerequisites, i)
@@ -514,16 +521,18 @@ func (r *run) rulesEndedBy(action queuedAction) (rules []string) {
 	return lists.SortedUnion(rules)
 }
 
-// applyProcedure adds one step for each action of a fixed procedure, in its order. None is merged
-// with another action, or left out. follows is as in a queuedAction.
+// applyProcedure adds one step for each action of a fixed procedure, in order. No action is merged
+// with another, or left out. The parameter follows is the index in r.done of the step that the
+// procedure completes.
 func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
 	for _, action := range procedure {
 		r.apply(queuedAction{Action: action, goals: goals, follows: follows}, nil)
 	}
 }
 
-// complete adds the steps that directly follow the last one, which carried out action. If that step
-// has emptied servers, it also queues the trim of every log that names them.
+// complete adds the steps that must directly follow the step just added for action (see the fields
+// procedure and then of a definition). If that step allows servers to start with empty disks, and
+// they may have held records, it also queues a trim of the logs whose nodesets contain them.
 func (r *run) complete(action queuedAction, depth int) {
 	last := len(r.done) - 1
 	step := r.done[last]
@@ -580,8 +589,9 @@ func (r *run) relatedSteps(step int) []int {
 	return related
 }
 
-// recordAskers sets the origin of each step to the goals that ask for its action directly. A step
-// that no goal asks for keeps the goals that need it as a prerequisite.
+// recordAskers decides which goals each step is attributed to, in its origin.Goals. These are the
+// goals that contain the step's action themselves. If no goal does, the step stays attributed to
+// the goals that need it as a prerequisite.
 func (r *run) recordAskers() {
 	askers := make(map[int][]int) // by step
 	for _, assigned := range r.assignments {

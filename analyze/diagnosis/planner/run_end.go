@@ -49,9 +49,9 @@ func (p *Plan) UpToNextCapture() *Plan {
 }
 
 // UpToCaptureOfCheck shortens p like UpToNextCapture, but does not test whether ending early is
-// safe. Call it only if the plan of the command check for the same cluster ends early. That plan
-// has shown that the end is safe, and further goals, such as those of an upgrade, must not move the
-// end.
+// safe. Call it only if the plan that `restate-lint check` prints for the same cluster ends early.
+// That plan has passed the test, and p must end at the same place even if it has further goals,
+// such as those of an upgrade.
 func (p *Plan) UpToCaptureOfCheck() *Plan { return p.shortenedIf((*run).hasPlaceToEnd) }
 
 // shortenedIf plans the goals of p again, with an early end. It returns the new plan if mayEnd
@@ -256,8 +256,9 @@ func (r *run) canWait(action *queuedAction) bool {
 	return r.canWaitInOutage(action)
 }
 
-// canWaitInOutage is canWait for a cluster that was captured in an outage, and for an action that
-// is neither a fallback nor a request for a new capture.
+// canWaitInOutage reports whether action can be left to the next report, for a cluster that was
+// captured in an outage. Its caller canWait has already handled fallbacks and requests for a new
+// capture.
 func (r *run) canWaitInOutage(action *queuedAction) bool {
 	entry := definitionOf(action.Kind)
 	model := &r.model
@@ -322,9 +323,9 @@ func (r *run) admitRemainingOutage() {
 	}
 }
 
-// describeOutage returns a sentence about what is certain to be unavailable in the model, once the
-// logs reopened have a new segment. It returns nil if nothing is. The cluster must have been
-// assessed.
+// describeOutage returns a sentence about what is certain to stay unavailable after the steps so
+// far, or nil if nothing is. It assumes that each log in reopened gets a new segment. The cluster
+// must have been assessed.
 func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
 	scenarios := m.status.ResponsiveView().AfterRepair(&lint.Repair{
 		Nodes: m.repaired, Logs: reopened, Unfrozen: lists.SortedUnion(m.freeLeaders, m.freePlacements),

@@ -45,8 +45,8 @@ func (r *run) mustForkAt(action *actions.Action) bool {
 
 // isDeadEnd reports whether the plan would leave the operator without a next step if the given
 // nodes do not start. That is the case if one of them belongs to a segment that lacks the write
-// quorum for a trim, and the plan itself prepares the removal of one of them. The plan cannot then
-// refer to the command removable, which would print the same plan.
+// quorum for a trim, and the plan itself prepares the removal of one of them. Referring the
+// operator to `restate-lint removable` would not help then, because it would print the same plan.
 func (r *run) isDeadEnd(ids []cluster.NodeID) bool {
 	removesNodes := func(next queuedAction) bool {
 		return next.Kind == actions.RecheckRemovable && lists.Overlap(next.Args.Nodes, ids)
@@ -55,8 +55,10 @@ func (r *run) isDeadEnd(ids []cluster.NodeID) bool {
 		lists.Overlap(ids, health.MembersOf(r.model.status.SegmentsWithoutWriteQuorum()))
 }
 
-// planFork plans the queue with a fork. It returns the run of the branch DiskKept, and turns r into
-// that of the branch DiskLost. Both begin with the same steps, and have ended.
+// planFork splits the rest of the plan into two branches, by whether the old disks of missing nodes
+// still exist, and plans the queued actions in each. It returns the run of the branch DiskKept, and
+// turns r into the run of the branch DiskLost. Both runs include the steps before the fork, and
+// both have ended.
 func (r *run) planFork() (kept *run) {
 	r.planBeforeFork()
 	goals := r.queuedGoals()
@@ -140,8 +142,8 @@ func (m *model) withOtherDisks(starts actions.List) actions.List {
 }
 
 // planDiskKept adds the branch that brings back the old disks, and leaves the other repairs to the
-// next report. usingDisks are the actions that bring back the disks. rest are the other queued
-// actions, of which only RecheckRemovable gets a step.
+// next report. The parameter usingDisks lists the actions that bring back the disks. The parameter
+// rest lists the other queued actions, of which only RecheckRemovable gets a step.
 func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals []int) {
 	r.enterBranch(actions.DiskKept, diskOwners(usingDisks))
 	r.queue = lists.Filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
@@ -149,7 +151,8 @@ func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals [
 	r.end(goals)
 }
 
-// planDiskLost adds the branch that carries out queue without the disks of owners.
+// planDiskLost adds the branch for the case that the old disks of the nodes in owners are gone. It
+// plans the actions in queue under that assumption, and ends the run.
 func (r *run) planDiskLost(owners []cluster.NodeID, queue []queuedAction, goals []int) {
 	r.enterBranch(actions.DiskLost, owners)
 	r.model.lostDisks = owners
@@ -159,7 +162,9 @@ func (r *run) planDiskLost(owners []cluster.NodeID, queue []queuedAction, goals 
 	r.end(goals)
 }
 
-// planStarts adds the steps that bring back disks while the cluster runs, and those of the queue.
+// planStarts adds the steps of the branch DiskKept. It queues usingDisks, the actions that bring
+// back the old disks, and then plans the whole queue. It leaves out the plain start of a node that
+// needs more than a start to return.
 func (r *run) planStarts(usingDisks actions.List, goals []int) {
 	for _, action := range usingDisks {
 		r.enqueue(action, goals, noStep)
@@ -233,8 +238,9 @@ func (m *model) hasUntriedDisks() bool {
 	return len(m.oldDiskActions()) > 0 || len(diskOwners(remedies.StartActions(m.status, m.deadLogServers()...))) > 0
 }
 
-// missingMembers returns, in ascending order, the members of segments with records that were down
-// in the capture, or had lost their copies, and the absent members that block a trim.
+// missingMembers returns, in ascending order, the nodeset members that the logs may need but cannot
+// use. These are the members of untrimmed segments that were down in the capture or had lost their
+// copies, and the nodes of absentNeededMembers.
 func (m *model) missingMembers() []cluster.NodeID {
 	if m.missing != nil || !m.isAssessed() {
 		return m.missing
@@ -268,8 +274,9 @@ func (m *model) mayHoldRecords(ids ...cluster.NodeID) bool {
 	return len(ids) > 0 && m.segmentsOn(ids).Count(noderefs.Untrimmed) > 0
 }
 
-// deadLogServers returns, in ascending order, the log servers that were down in the capture, that
-// the cluster may need, and that Restate would let start.
+// deadLogServers returns, in ascending order, the log servers that a plan may try to start on their
+// old disks. They were down in the capture, the cluster may need them, and Restate would let them
+// start.
 func (m *model) deadLogServers() []cluster.NodeID {
 	needed := lists.SortedUnion(m.missingMembers(), m.status.NodesWith(health.NodesDown))
 	return lists.Filter(lists.Without(needed, m.nodesOnRetainedVolumes()), func(id cluster.NodeID) bool {

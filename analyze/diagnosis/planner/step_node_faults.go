@@ -98,7 +98,9 @@ func varyProbe(entry *definition, model *model, args *message.Args) message.Mess
 	return nil
 }
 
-// varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
+// varyHungProcess fills in the command as varyProbe does. If the first of Args.Nodes has a loopback
+// address, all nodes share one machine, so the instruction does not ask the operator to use another
+// machine.
 func varyHungProcess(entry *definition, model *model, args *message.Args) message.Message {
 	varyProbe(entry, model, args)
 	if entry.command != "" && model.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
