@@ -72,8 +72,8 @@ func (*triage) reuniteMembers(fault *health.Condition) actions.List {
 	return append(starts, actions.Action{Kind: actions.RestoreMemberAddresses})
 }
 
-// reachCluster returns the actions for a capture that got no metadata, unless it shows which nodes
-// are down.
+// reachCluster returns the actions for a capture that got no metadata. It returns nil if the
+// capture shows which nodes are down, because the condition NodesDown has its own actions.
 func (t *triage) reachCluster(fault *health.Condition) actions.List {
 	if t.status.Has(health.NodesDown) {
 		return nil
@@ -160,8 +160,9 @@ func wasProvisioned(capture *evidence.Capture) bool {
 // cause.
 const maxRepeatSteps = 3
 
-// repeatRequests returns the actions that repeat failed requests. Requests that failed in the same
-// way get one step, because they share their cause. Those that a known fault explains get none.
+// repeatRequests returns the actions that repeat the failed requests of the capture. Requests that
+// failed in the same way share one action, because they have the same cause. A request gets no
+// action if a known fault explains its failure.
 func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	if t.status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains them
 		return nil

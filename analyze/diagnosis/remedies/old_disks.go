@@ -18,10 +18,11 @@ import (
 // writes that the other members had were lost after a member returned from a volume snapshot.
 const OldDiskWarning = "A backup or a volume snapshot is not the old disk: it can lose acknowledged writes."
 
-// OwnDiskActions returns the actions that come first if a snapshot and a trim may not be enough to
-// repair the absence of nodes, because a segment has no write quorum or no copy of some records
-// without them. The nodes start from their old disks. If those are gone, the repair depends on a
-// full capture.
+// OwnDiskActions returns the actions to try first if a snapshot and a trim may not repair the
+// absence of some nodes. That is the case if, without these nodes, a segment has no write quorum,
+// or some records may have no copy. The actions start the nodes from their old disks. If the disks
+// are gone, the repair depends on a full capture, so the actions ask for one unless the input is
+// one already.
 func OwnDiskActions(status *health.Status) actions.List {
 	facts := status.Evidence()
 	needsLostMembers := func(segment health.LogPlacement) bool {
@@ -45,8 +46,10 @@ func OwnDiskActions(status *health.Status) actions.List {
 	return list
 }
 
-// soleHolders returns, with repeats, the absent nodes without which partition may be unable to read
-// a record. An active replica has all records of the sealed segments.
+// soleHolders returns the absent nodes that may hold the only copies of records that partition
+// still has to read. The list may repeat a node. It always includes the nodes of
+// awaitedAbsentNodes. Apart from these, sealed segments do not count if the partition has an active
+// replica, because that replica has already read them.
 func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (ids []cluster.NodeID) {
 	ids = awaitedAbsentNodes(facts, partition.ID)
 	lostEnough := func(s snapshots.Segment) bool {
@@ -68,8 +71,9 @@ func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (i
 	return ids
 }
 
-// awaitedAbsentNodes returns, in a new slice, the nodes for whose records a stranded partition
-// waits, if all of them are absent from the nodes configuration. Otherwise it returns nil.
+// awaitedAbsentNodes returns the nodes whose records the partition id is stuck waiting for (see
+// sim.PartitionState.IsStranded), in a new slice. It returns nil if the partition is not stuck, or
+// if one of these nodes is still in the nodes configuration.
 func awaitedAbsentNodes(facts *sim.ClusterEvidence, id cluster.PartitionID) []cluster.NodeID {
 	hasReplicas := len(facts.Capture.Live.ProcessorsOf(id)) > 0
 	if !hasReplicas || !facts.PartitionState(id).IsStranded() {

@@ -25,13 +25,13 @@ func StartActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 	return append(list, actions.StartNodes.UnlessEmpty(message.Nodes(exited...))...)
 }
 
-// prepareStart splits the given unresponsive nodes by what their start needs. exited are the nodes
-// that a plain StartNodes can start.
+// prepareStart decides what each of the given unresponsive nodes needs in order to start. The
+// result exited lists the nodes that the plain action StartNodes can start.
 //
-// list contains the actions that replace that start for a node that has logged a fatal error, that
-// may still be running, that is a voter which was never reached, or at whose address another
-// cluster responds. It also contains the actions that precede the start: killing a process that may
-// be hung, and stopping a server that occupies the address without having joined.
+// The result list contains two groups of actions. The first replaces StartNodes for a node that has
+// logged a fatal error, that may still be running, that is a voter which was never reached, or at
+// whose address another cluster responds. The second precedes StartNodes: it kills a process that
+// may be hung, and stops a server that occupies the address without having joined.
 func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
 	facts := status.Evidence()
 	strayed := status.HeldByOtherCluster(ids)
@@ -59,8 +59,8 @@ func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster
 	)
 }
 
-// CompactActions returns the action to free the disk space after a trim, unless the release of the
-// cluster cannot.
+// CompactActions returns the action that frees the disk space of the deleted records after the
+// given trim. It returns nil if the cluster's release does not support that.
 func CompactActions(capture *evidence.Capture, trim actions.Action) actions.List {
 	if !capture.Release().MayHave(cluster.NodeTables) {
 		return nil
@@ -178,8 +178,9 @@ func RecordHolders(index *noderefs.Index) []cluster.NodeID {
 	})
 }
 
-// logsNaming returns, in ascending order, the logs with records in a segment that has one of ids in
-// its nodeset. A server that lost its disk lost it for all of them, whatever rows it has reported.
+// logsNaming returns, in ascending order, the logs that have one of the given nodes in the nodeset
+// of an untrimmed segment. If a server has lost its disk, all these logs are affected, whichever
+// loglets the server has reported.
 func logsNaming(capture *evidence.Capture, ids ...cluster.NodeID) (logs []cluster.LogID) {
 	index := noderefs.ForNodes(capture.Snapshot, ids...)
 	for _, id := range ids {
@@ -199,9 +200,12 @@ func ConfigureSnapshotsAction(status *health.Status) actions.Action {
 	return actions.ConfigureSnapshots.For(message.Nodes(nodes...))
 }
 
-// WorkerShortageActions returns the action of a cluster whose active workers, apart from the
-// leaving ones, cannot satisfy the partition replication. The replication is lowered only if it was
-// too high in any case, and never to a single replica in a cluster of several nodes.
+// WorkerShortageActions returns the action for a cluster that has too few active workers for the
+// given partition replication, once the nodes in leaving are gone. The action reactivates drained
+// workers, lowers the replication, or adds a worker.
+//
+// If one of the leaving nodes is still an active worker, the action always adds a worker. The
+// replication is never lowered to a single replica in a cluster of several nodes.
 func WorkerShortageActions(
 	nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID,
 ) actions.List {

@@ -11,8 +11,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// AddRemovalUnknowns adds to undecided what the capture would have to show before any node can be
-// called removable. The command removable and UnneededNodes both require that it adds nothing.
+// AddRemovalUnknowns adds an entry to undecided for each fact that the capture must show before any
+// node can be called removable, but does not show. Both `restate-lint removable` and UnneededNodes
+// accept a removal only if it adds no entry.
 func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status) {
 	capture := status.Evidence().Capture
 	for _, lost := range status.LostEvidenceFor(health.ClaimRemovable) {

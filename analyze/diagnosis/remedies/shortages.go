@@ -9,8 +9,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Shortage is a replication property that the remaining nodes cannot satisfy, with the selection
-// that fails or that Restate may reject.
+// A Shortage describes a replication property that the remaining nodes cannot satisfy. Its
+// Selection predicts Restate's attempt to choose a nodeset or replica set from these nodes: the
+// attempt fails, or Restate may reject its result.
 type Shortage struct {
 	Replication cluster.Replication
 	cluster.Selection

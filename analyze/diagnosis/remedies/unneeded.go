@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// UnusedDownNodes returns, in ascending order, the nodes that are down, and of which the capture
-// shows that no log, partition or metadata quorum uses them. It returns nil during an outage.
+// UnusedDownNodes returns, in ascending order, the nodes that are down and unused. The capture must
+// show that no log, no partition and no metadata quorum uses them. It returns nil during an outage.
 func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 	facts := status.Evidence()
 	hasReplicaSets := facts.Capture.IsFullyCaptured(documents.EpochMetadata)
@@ -67,10 +67,12 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 	})
 }
 
-// mayNeedFormerReplica reports whether some partition may depend on the partition store of a former
-// replica. That is assumed if the partition is not known to be rebuildable, or if one of its
-// replicas on a running node is not active. An active replica already has the partition's state, so
-// its lag is ignored here: only the gate considers it, and it changes no finding.
+// mayNeedFormerReplica reports whether some partition may depend on the data that a former replica
+// has left on its disk. That is assumed if the partition is not known to be rebuildable, or if one
+// of its replicas on a running node is not active.
+//
+// An active replica already has the partition's state, so its lag is ignored here. Lag matters only
+// when a command decides whether a change may go ahead, and it changes no finding.
 func mayNeedFormerReplica(status *health.Status) bool {
 	facts := status.Evidence()
 	return slices.ContainsFunc(facts.Durability.Partitions(), func(p *durability.Partition) bool {
