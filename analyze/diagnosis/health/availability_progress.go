@@ -180,9 +180,10 @@ func (a *assessor) countReachedLeaders() (reached map[cluster.NodeID]int, total 
 	return reached, len(ingresses)
 }
 
-// advancesWithScheduler reports whether partition id applied records, on a leader whose scheduler
-// the lost settings cannot have disabled: its own rows are not lost, or its release lacks the
-// option.
+// advancesWithScheduler reports whether partition id applied records, and its leader cannot have
+// the option that disables the scheduler. lost is the failed query for the nodes' settings. The
+// option is ruled out if the query failed only for other nodes, or if the leader's release lacks
+// the option.
 func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvidence) bool {
 	facts := a.evidence
 	if facts.ObservedAvailability(id) != sim.Yes {
@@ -197,15 +198,18 @@ func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvide
 	return hasLeaderRows || !leader.Releases.MayHave(cluster.DisableSchedulerOption)
 }
 
-// lacksOnlyOwnRows reports whether lost is a part of a result that concerns only the partitions
-// which the missing nodes lead or sequence, in a capture that observed the other partitions.
+// lacksOnlyOwnRows reports whether lost is a query for settings that lacks only the rows of some
+// nodes, in a capture that sampled the progress of the partitions. Such a gap affects only the
+// partitions whose leader or sequencer runs on these nodes.
 func (a *assessor) lacksOnlyOwnRows(lost *LostEvidence) bool {
 	return a.capture.Progress != nil && len(lost.MissingNodes) > 0 && lost.kind == documents.LiveConfig
 }
 
-// isUnaffectedBy reports whether the state of partition id holds without the rows of lost, for
-// which lacksOnlyOwnRows must be true. These rows could only show a disabled scheduler. A leader
-// that was seen to work is not suspected of that, unless another node has the option.
+// isUnaffectedBy reports whether the state of partition id is known although the settings of some
+// nodes are missing. lost is the query for these settings, and lacksOnlyOwnRows must be true of it.
+//
+// The missing settings could only show that a scheduler is disabled. That is not suspected of a
+// leader that was seen to work, unless some other node reports the option.
 func (a *assessor) isUnaffectedBy(id cluster.PartitionID, lost *LostEvidence) bool {
 	wasSeenToWork := a.evidence.ObservedAvailability(id) == sim.Yes || a.evidence.RespondedToRead(id)
 	if wasSeenToWork && len(a.capture.Live.EnabledSettings(evidence.SettingDisableScheduler)) == 0 {
@@ -214,7 +218,8 @@ func (a *assessor) isUnaffectedBy(id cluster.PartitionID, lost *LostEvidence) bo
 	return a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
 }
 
-// concernsNoLeader reports whether lost lacks only rows that the state of no partition depends on.
+// concernsNoLeader reports whether lost lacks only the settings of some nodes, and the state of
+// every partition is known without them (see isUnaffectedBy).
 func (a *assessor) concernsNoLeader(lost *LostEvidence) bool {
 	isUnaffected := func(p snapshots.Partition) bool { return a.isUnaffectedBy(p.ID, lost) }
 	return a.lacksOnlyOwnRows(lost) && lists.All(a.evidence.EffectivePartitions, isUnaffected)

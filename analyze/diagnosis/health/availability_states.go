@@ -76,8 +76,10 @@ func (a *assessor) decideStates(predicted *PartStates, proof sim.Scenarios, lost
 	return decided
 }
 
-// findSingleObserver returns the node through which the cluster was observed, if an outage is
-// proven only for the responsive nodes. proof is the result of outageProof.
+// findSingleObserver checks whether an outage is proven only for the responsive nodes, because the
+// others may be running behind a network partition. If so, it returns true and the node through
+// which the cluster was captured, or the first node that is up if that node is unknown or down.
+// proof is the result of outageProof.
 func (a *assessor) findSingleObserver(proof sim.Scenarios) (_ cluster.NodeID, isSingle bool) {
 	status := a.status
 	up := a.upNodes(anyNode)
@@ -129,8 +131,9 @@ func (d *stateDecider) decideMetadata() Metadata {
 	return store
 }
 
-// decideLog returns the state of a log. reason explains an unknown state for which neither the
-// model nor Status.LostEvidence gives the reason.
+// decideLog returns the final state of a log. reason is set only if the state is Unknown because
+// the simulation predicts an outage of the log, although its partition has made recent progress.
+// The simulation or Status.LostEvidence explains every other unknown state.
 func (d *stateDecider) decideLog(id cluster.LogID) (state State, reason *sim.ModelRule) {
 	partition := d.evidence.PartitionOfLog(id)
 	state = d.predicted.Logs.State(id)
@@ -210,8 +213,8 @@ func (d *stateDecider) isLeaderLossRefuted(partition *snapshots.Partition) bool 
 		d.predicted.Logs.State(partition.Log) != Unavailable
 }
 
-// hidesLog reports whether the state of the log of partition id is unknown without lost, because no
-// other source shows that the log is writable.
+// hidesLog reports whether the failed request lost leaves the state of a log unknown, because
+// nothing else in the capture shows that the log is writable. id is the log's partition.
 func (a *assessor) hidesLog(lost *LostEvidence, id cluster.PartitionID) bool {
 	facts := a.evidence
 	switch {

@@ -141,7 +141,7 @@ const (
 	LastCopiesMissing Kind = "last-copies-missing"
 	// LocalLogsLeft means that Partitions moved away from the node that stores their logs.
 	LocalLogsLeft Kind = "local-logs-left"
-	// ReplicasAhead is RecordsLost as the cause of PartitionsUnavailable: replicas applied records
+	// ReplicasAhead means that Partitions are unavailable, and that their replicas applied records
 	// that their logs no longer have.
 	ReplicasAhead  Kind = "replicas-ahead-of-log"
 	SnapshotsAhead Kind = "snapshots-ahead-of-log"

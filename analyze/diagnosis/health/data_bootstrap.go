@@ -99,8 +99,8 @@ func (st *Status) bootstrapSource(
 
 const captureSnapshotsHint = " (use `restate-lint capture --snapshots BUCKET`)"
 
-// sourceWithoutHoles is bootstrapSource for a partition whose log is readable and has no known
-// hole.
+// sourceWithoutHoles returns what a new replica of partition would start from, as bootstrapSource
+// does. It handles the case that the partition's log is readable, and is not known to lack records.
 func sourceWithoutHoles(facts *sim.ClusterEvidence, partition *snapshots.Partition) (BootstrapSource, message.Message) {
 	log := facts.Capture.EffectiveMetadata().Logs.Get(partition.Log)
 	leader := facts.LeaderStatus(partition.ID)

@@ -63,8 +63,9 @@ func (a *assessor) findSegmentsWithoutWriteQuorum() []LogPlacement {
 	return a.copies.withoutWriteQuorum(a.status.Scenarios, allUp)
 }
 
-// dataEvidence lists what a capture shows about the data. The zero value shows nothing. The disks
-// of unresponsive nodes are assumed to be intact, and so are those about which nothing was asked.
+// dataEvidence lists the facts about the data that a capture proves. In the zero value, nothing is
+// proven. The disks of unresponsive nodes are assumed to be intact, and so are the disks that the
+// capture did not ask about.
 type dataEvidence struct {
 	allSegmentsRead   bool // the nodes and the nodesets of all segments are known
 	allValuesKnown    bool // every value could be read and is understood
@@ -112,8 +113,10 @@ func (a *assessor) hasAllDataResponses() bool {
 	return !lacksSnapshots && !a.status.LacksEvidence(ClaimDataSafe) && len(a.missingDataDirs()) == 0
 }
 
-// hasMetadataDisk reports whether a voter has shown that it belongs to the cluster, or gave no sign
-// either way. A server on an empty disk responds too, but cannot finish its start without a quorum.
+// hasMetadataDisk reports whether a voter of the metadata store is assumed to have its data. It is
+// false if the voter responded that it is not provisioned. It is also false if the voter has not
+// shown its metadata role, and is still starting while the store does not respond: a server on an
+// empty disk responds too, but cannot finish its start without a quorum.
 func (a *assessor) hasMetadataDisk(voter *sim.Node) bool {
 	seen := a.capture.Observations.ForTarget(voter.ID)
 	if seen.IsUnprovisioned(voter.ID) {
@@ -175,7 +178,9 @@ func (d *DataSafety) addPartitionData(partition *durability.Partition) {
 	}
 }
 
-// addPartitionAtRisk is addPartitionData for a partition whose data is at risk or lost.
+// addPartitionAtRisk adds a DataRisk to d for a partition whose data is at risk or lost. If the
+// partition lacks a usable snapshot of missing or trimmed records, it also adds the partition to
+// d.SnapshotCoverage.Missing. It does nothing if causeOfRisk finds no cause.
 func (d *DataSafety) addPartitionAtRisk(partition *durability.Partition) {
 	cause, records := causeOfRisk(partition)
 	if cause == "" {
@@ -196,7 +201,8 @@ func (d *DataSafety) addPartitionAtRisk(partition *durability.Partition) {
 }
 
 // causeOfRisk returns why the data of partition is at risk or lost, and the affected records if
-// they are known. The cause is "" if only the open segment is lost, which LastCopiesMissing states.
+// they are known. The cause is "" if only the open segment is lost, because the condition
+// LastCopiesMissing reports that case.
 func causeOfRisk(partition *durability.Partition) (RiskCause, *durability.Range) {
 	hole := partition.LastHole()
 	isUncovered := hole != nil && hole.Covered != sim.Yes
@@ -215,7 +221,8 @@ func causeOfRisk(partition *durability.Partition) (RiskCause, *durability.Range)
 	return "", nil
 }
 
-// addDataRisks adds the causes in DataRisks as conditions, with the disks to keep.
+// addDataRisks adds a condition for each cause in st.DataRisks, with the affected partitions. It
+// also adds DisksNeeded if there are nodes whose disks the operator must keep.
 func (st *Status) addDataRisks() {
 	var keep []cluster.NodeID
 	partitions := make(map[Kind][]cluster.PartitionID)
@@ -242,7 +249,8 @@ func (st *Status) addDataRisks() {
 	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: lists.SortedUnion(keep)})
 }
 
-// addMissingCopies adds the nodeset members that lack copies of records, or may.
+// addMissingCopies adds the conditions for nodeset members that lack, or may lack, their copies of
+// records: UnderReplicated, LastCopiesMissing and PossiblyWiped.
 func (st *Status) addMissingCopies(copies *logCopies) {
 	condition := copies.lost.condition(UnderReplicated)
 	runsDamaged := func(id cluster.NodeID) bool {
@@ -274,7 +282,8 @@ func (st *Status) addMixedDisks() {
 // cluster, or of another history of this cluster.
 func (st *Status) MayHaveForeignData() bool { return st.Has(ForeignDisks) || st.Has(MixedDisks) }
 
-// addDisputes adds the logs about whose sequencers the members contradict the log metadata.
+// addDisputes adds the condition SequencerDisputed if the members of some segment report another
+// sequencer than the log metadata records.
 func (st *Status) addDisputes() {
 	var nodes []cluster.NodeID
 	var logs []cluster.LogID
@@ -314,14 +323,15 @@ type segmentLoss struct {
 	mayHaveNoCopy bool // see durability.MayHaveNoCopy
 }
 
-// absentMembers are nodeset members without copies, and their logs in ascending order.
+// absentMembers collects the nodeset members that lack their copies of records, and the affected
+// logs in ascending order. openLogs are the logs whose open segment is affected.
 type absentMembers struct {
 	nodes          nodeSet
 	logs, openLogs []cluster.LogID
 }
 
-// addSegment records that segment i of log references one of the members without copies. Logs must
-// be added in ascending order.
+// addSegment records log as affected, because its segment with index i has a member that lacks its
+// copies. Logs must be added in ascending order.
 func (m *absentMembers) addSegment(log *snapshots.Log, i int) {
 	with := func(logs []cluster.LogID) []cluster.LogID {
 		if len(logs) > 0 && logs[len(logs)-1] == log.ID {
@@ -400,10 +410,10 @@ func (c *logCopies) addLog(
 	}
 }
 
-// addMembers adds the members of segment that have lost their copies to c.lost. It adds the other
-// members that are not known to hold their copies to c.unproven. It returns whether the segment has
-// a lost member, and whether a record may have no copy left. A second call with the same members
-// does not change c, so callers may cache the result.
+// addMembers classifies the members of segment. Those that have lost their copies are added to
+// c.lost, and any others that are not known to hold their copies to c.unproven. The result states
+// whether the segment has a lost member, and whether a record may have no copy left. A second call
+// with the same members does not change c, so callers may cache the result.
 func (c *logCopies) addMembers(segment *snapshots.Segment, members []cluster.Member) (loss segmentLoss) {
 	for _, member := range members {
 		if member.IsLost() {
@@ -426,7 +436,8 @@ func holdsCopies(member cluster.Member) bool {
 	return holding == cluster.HoldsCopies && member.State.Known()
 }
 
-// A LogPlacement is a placement that one or more segments of a log have.
+// A LogPlacement stands for one or more segments of a log that have the same placement: the same
+// nodeset and replication.
 type LogPlacement struct {
 	Log       cluster.LogID
 	Placement *snapshots.Placement
@@ -434,8 +445,9 @@ type LogPlacement struct {
 	IsOpen bool
 }
 
-// withoutWriteQuorum returns the placements that have no write quorum in some scenario, by
-// ascending log. With allUp, it examines only those with a member that has lost its copies.
+// withoutWriteQuorum returns the segments that have no write quorum in some scenario, sorted by
+// log. allUp means that no node is down or impaired. It then examines only the segments with a
+// member that has lost its copies.
 func (c *logCopies) withoutWriteQuorum(scenarios sim.Scenarios, allUp bool) (list []LogPlacement) {
 	lacksQuorum := make(map[*snapshots.Placement]bool)
 	listed := make(map[LogPlacement]bool)

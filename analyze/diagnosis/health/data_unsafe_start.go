@@ -47,10 +47,12 @@ func (a *assessor) addUnsafeStart() {
 // findUnsafeSeals returns a StartUnsafe condition with the logs whose seal may lose writes, and the
 // nodes that these seals would lack. The condition lists no logs if there are none.
 //
-// A log is included if it is in withUnknownTail, which lists, in ascending order, the exposed logs
-// whose sequencers are not known to be writing. A log is also included if needsExcludedNode is
-// true, and its open segment has an absent or disabled member, or an absent sequencer node that may
-// be brought back (see withAbsentSequencer).
+// A log is included if it is in withUnknownTail. That list contains, in ascending order, the logs
+// of Status.ExposedLogs whose sequencers are not known to be writing.
+//
+// A log is also included if its open segment references a node that an operator may bring back, and
+// needsExcludedNode is true. Such a node is an absent or disabled member, or an absent sequencer
+// node (see withAbsentSequencer).
 func (a *assessor) findUnsafeSeals(withUnknownTail []cluster.LogID) Condition {
 	var logs []cluster.LogID
 	missing := nodeSet{}
@@ -92,9 +94,9 @@ func (st *Status) openSegments(yield func(cluster.LogID, *snapshots.Segment) boo
 	}
 }
 
-// withAbsentSequencer returns excluded, with the sequencer node of the open segment appended if
-// that node is absent and is a member of some untrimmed segment. An operator may bring such a node
-// back for its records.
+// withAbsentSequencer appends the sequencer node of the open segment to the list excluded, and
+// returns the list. It appends the node only if that is absent, and is a member of some untrimmed
+// segment, because an operator may bring such a node back for its records.
 func (a *assessor) withAbsentSequencer(excluded []cluster.NodeID, open *snapshots.Segment) []cluster.NodeID {
 	if id := open.Sequencer.ID; a.status.IsAbsent(id) && a.copies.lost.nodes[id] {
 		excluded = append(excluded, id)
@@ -103,8 +105,8 @@ func (a *assessor) withAbsentSequencer(excluded []cluster.NodeID, open *snapshot
 }
 
 // ExcludedMembers returns, in ascending order, the nodeset members whose records Restate may
-// overlook. These are the absent or disabled nodes of the condition UnderReplicated, and the
-// members whose records a seal of one of the CoveredLogs may miss.
+// overlook. These are the absent or disabled nodes of the condition UnderReplicated. For each log
+// in CoveredLogs, they also include the members whose records a seal may miss.
 func (st *Status) ExcludedMembers() []cluster.NodeID {
 	ids := lists.Filter(st.NodesWith(UnderReplicated), st.isExcluded)
 	for _, log := range st.CoveredLogs() {
@@ -163,12 +165,13 @@ func (st *Status) membersBreakingOverlap(open *snapshots.Segment) []cluster.Node
 
 // needsExcludedNode reports whether an absent or disabled node may have to be brought back while
 // the log's last segment is still open. That is dangerous, because the first node to return may
-// seal the segment alone, or repeat a generation. The given segment must be that last segment, and
-// must reference such a node as a member or as its sequencer.
+// seal the segment alone, or start under a generation number that it has used before. The given
+// segment must be that last segment, and must reference such a node as a member or as its
+// sequencer.
 //
 // The node is needed if it may hold the only copy of a record. It is also needed if the sequencer
-// is not known to be writing, and the other nodes are not certain to be able to replace the
-// segment. The result is false if the quorums of the segment are unknown.
+// is not known to be writing, and the other nodes may be unable to replace the segment. The result
+// is false if the quorums of the segment are unknown.
 func (a *assessor) needsExcludedNode(log cluster.LogID, open *snapshots.Segment) bool {
 	status := a.status
 	switch {

@@ -187,7 +187,9 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 	return list
 }
 
-// addRequirement records that the failed request loses the evidence of requirement too.
+// addRequirement records that the failed request l would also have provided the evidence for
+// requirement. It adds the claims that need this evidence to l.Unknown. ClaimAvailable is not added
+// if a known fault explains the failure.
 func (l *LostEvidence) addRequirement(requirement Requirement) {
 	l.mayRefuteOutage = l.mayRefuteOutage || requirement.mayRefuteOutage
 	l.Unknown = lists.Filter(Claims, func(claim Claim) bool {
@@ -201,8 +203,9 @@ func (l *LostEvidence) addRequirement(requirement Requirement) {
 // sends each probe to at most 100 nodes.
 const maxFailuresPerKind = 128
 
-// firstLoss returns the first of failures that has the given kind and loses the evidence of
-// requirement, or nil.
+// firstLoss returns the first request in failures that has the given kind, and whose failure leaves
+// the capture without the evidence for requirement. It returns nil if there is none. After
+// examining maxFailuresPerKind requests, it returns the next one of that kind without a test.
 func (st *Status) firstLoss(
 	failures []evidence.FailedRequest, kind documents.Kind, requirement Requirement,
 ) *evidence.FailedRequest {
@@ -345,9 +348,10 @@ func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
 	return lists.Filter(a.status.LostEvidenceFor(ClaimAvailable), mayConcernLeader)
 }
 
-// isExplainedByFault reports whether a result lacks only rows that a fault of the cluster withheld:
-// the link to their node is broken, or the nodes consider each other dead because of clock skew.
-// Such a result is an observation, from which the scenarios derive the availability.
+// isExplainedByFault reports whether a known fault of the cluster explains why the query of table
+// returned no rows for the nodes in missing. Either the link to these nodes is broken, or the nodes
+// consider each other dead because of clock skew. Such a gap counts as an observation of the fault,
+// from which the simulation derives the availability.
 func isExplainedByFault(facts *sim.ClusterEvidence, table documents.Kind, missing []cluster.NodeID) bool {
 	if len(missing) == 0 {
 		// Only admin nodes serve SQL. Without one, the ingress reads take the place of these
@@ -386,7 +390,8 @@ func silentFailures(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	return slices.Concat(missingSettings(facts), missingLoglets(facts), missingUptimes(facts), missingProcessors(facts))
 }
 
-// missingSettings returns the silent failure of the query for node settings, if there is one.
+// missingSettings returns a failed request if the query for node settings lacks the rows of some
+// running nodes, although no warning says so (see silentFailure). Otherwise it returns nil.
 func missingSettings(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	if len(facts.Capture.Live.Settings) == 0 && hasStartingNode(facts) {
 		return nil
@@ -395,7 +400,8 @@ func missingSettings(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	return silentFailure(facts, documents.LiveConfig, isMissing)
 }
 
-// missingLoglets returns the silent failure of the query for log server status, if there is one.
+// missingLoglets returns a failed request if the query for log server status lacks the rows of some
+// running nodes, although no warning says so (see silentFailure). Otherwise it returns nil.
 func missingLoglets(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	// One log server may have no loglets, but some server stores what a leader has appended.
 	if len(facts.Capture.Live.Loglets) == 0 && !hasStartingNode(facts) && hasLeaderOnReplicatedLog(facts) {
@@ -406,8 +412,9 @@ func missingLoglets(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	return silentFailure(facts, documents.LiveLoglets, isMissing)
 }
 
-// missingUptimes returns the silent failure of `restatectl status`, if there is one. Only that
-// command shows uptimes, and it lists every node.
+// missingUptimes returns a failed request if the output of `restatectl status` lacks some running
+// nodes, although no warning says so (see silentFailure). Only that command shows uptimes, and it
+// normally lists every node, so a missing uptime reveals the gap.
 func missingUptimes(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	observations := facts.Capture.Observations
 	hasUptime := func(n sim.Node) bool { return observations.Uptime(n.ID) > 0 }
@@ -422,7 +429,8 @@ func missingUptimes(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	})
 }
 
-// missingProcessors returns the silent failure of the query for partition status, if there is one.
+// missingProcessors returns a failed request if the query for partition status lacks the rows of
+// some running nodes, although no warning says so (see silentFailure). Otherwise it returns nil.
 func missingProcessors(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	if len(facts.Capture.Live.Processors) == 0 && hasStartingNode(facts) {
 		return nil
@@ -438,8 +446,10 @@ func hasStartingNode(facts *sim.ClusterEvidence) bool {
 	return slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool { return n.Starting })
 }
 
-// silentFailure returns one failed request for table, with the nodes for which isMissing is true
-// although no warning and no fault explains that. It returns nil if there are no such nodes.
+// silentFailure detects a query of table that seemed to succeed, but lacks the rows of some nodes.
+// isMissing reports whether the rows of a node are absent. The result is one failed request that
+// lists those nodes, except the ones whose absence a warning or a fault explains. It is nil if no
+// node remains.
 func silentFailure(
 	facts *sim.ClusterEvidence, table documents.Kind, isMissing func(*sim.Node) bool,
 ) []evidence.FailedRequest {
@@ -455,9 +465,11 @@ func silentFailure(
 	return []evidence.FailedRequest{{Kind: table, MissingNodes: missing}}
 }
 
-// shouldRespond reports whether node is running, and no observed fault explains why a query would
-// lack its rows of table. A failed connection does not explain missing loglets if a capture record
-// would have recorded its warning.
+// shouldRespond reports whether a query of table should have returned rows for node: the node is
+// running, and no observed fault explains their absence.
+//
+// A failed connection is normally such a fault. It does not count for the table of loglets if the
+// capture has a record of its requests, because that record would then contain a warning.
 func shouldRespond(facts *sim.ClusterEvidence, node *sim.Node, table documents.Kind) bool {
 	if node.Running != sim.Yes || node.Starting || node.ClockSkewed {
 		return false

@@ -212,8 +212,9 @@ func lacksDocument(kind documents.Kind) func(*Status, *evidence.FailedRequest) b
 	}
 }
 
-// lacksStoredDocument reports whether failed leaves the capture without a document as the metadata
-// store has it.
+// lacksStoredDocument reports whether the given failed request has left the capture without the
+// metadata store's own copy of a document. It is false if the store was unresponsive, because the
+// failure then shows an outage and is not lost evidence.
 func lacksStoredDocument(status *Status, failed *evidence.FailedRequest) bool {
 	capture := status.evidence.Capture
 	switch {
@@ -225,8 +226,10 @@ func lacksStoredDocument(status *Status, failed *evidence.FailedRequest) bool {
 	return capture.Document(failed.Kind) == nil
 }
 
-// mayHideNodeState reports whether a request failed as a whole that could have shown the state of a
-// disputed node. A probe through one node could also have shown that of an unresponsive node.
+// mayHideNodeState reports whether the given failed request could have settled whether some node is
+// running. Only a request that failed completely counts, not one that lacks some rows. The node
+// must be one of the disputedNodes. If the request is a probe through one node, it counts only if
+// isSporadic is true, and the node in question may also be an unresponsive one.
 func mayHideNodeState(status *Status, failed *evidence.FailedRequest) bool {
 	switch {
 	case len(failed.MissingNodes) > 0:
@@ -263,11 +266,14 @@ func lacksRows(facts *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRo
 	})
 }
 
-// mayHideStoppedLog reports whether the rows that loglet_workers lacks could show that log, which
-// belongs to partition, accepts no appends. That needs a partition without progress, and missing
-// rows of a node that writes or stores the open segment. Rows that a failed connection withheld
-// always count, because the network fault may affect other nodes too. missing are nodes whose rows
-// are absent although the capture record may not say so.
+// mayHideStoppedLog reports whether rows that are missing from the table loglet_workers could show
+// that the given log accepts no appends. It is false if the log's partition has made recent
+// progress.
+//
+// Otherwise it is true if the missing rows belong to a node that writes or stores the open segment,
+// or if that segment has no known nodeset. It is also true if a failed connection withheld the rows
+// of any running node, because the network fault may affect other nodes too. The parameter missing
+// lists nodes whose rows are absent, although the capture's record of its requests may not say so.
 func mayHideStoppedLog(
 	facts *sim.ClusterEvidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID,
 ) bool {

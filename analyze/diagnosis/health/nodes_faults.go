@@ -141,9 +141,10 @@ func (st *Status) ImpairmentsOf(id cluster.NodeID) (kinds []Kind) {
 	return kinds
 }
 
-// faultsOf returns the faults of a node. The faults of its roles are independent of each other and
-// of its connections. A failed request is a fault of its own only if no other explains it.
-// flakyCount is the number of flaky nodes in the cluster.
+// faultsOf returns the faults of a running node, which can have several: each of its roles, and its
+// connections, can fail independently. A failed request counts as a fault only if no other fault
+// explains it. inOpenNodeset returns the members of all open segments. flakyCount is the number of
+// flaky nodes in the cluster.
 func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyCount int) (faults []Kind) {
 	if node.Running != sim.Yes || node.ConsidersItselfDead {
 		return nil

@@ -185,9 +185,9 @@ func (l *Liveness) isShuttingDown(id cluster.NodeID) bool {
 	return newest != nil && newest.State == evidence.FailingOver
 }
 
-// possiblyStoppedNodes returns the nodes for the condition NodesDeadAtEnd: those that are in
-// service and were dead or shutting down at the end of the capture. It omits impaired, starting and
-// restarted nodes, for which another condition explains that.
+// possiblyStoppedNodes returns the nodes for the condition NodesDeadAtEnd: the nodes that the
+// cluster depends on, and that were dead or shutting down at the end of the capture. It omits
+// impaired, starting and restarted nodes, because other conditions explain their state.
 func (a *assessor) possiblyStoppedNodes() []cluster.NodeID {
 	status := a.status
 	if status.LacksEvidence(ClaimRestartable) {

@@ -49,12 +49,13 @@ const (
 	UnsafeStart   Obstacle = "start-unsafe"   // a stop, a start or a new replica can lose acknowledged writes
 	StoreDefect   Obstacle = "store-defect"   // the metadata store cannot start a node
 	CurrentOutage Obstacle = "current-outage" // the captured cluster has an outage
-	// RestartForbidden means that a Prohibition other than the two above forbids the restart. If
-	// Prohibition.IsUnstated is true, the obstacle ranks after DataAtRisk.
+	// RestartForbidden means that a Prohibition forbids the restart, for a reason other than
+	// UnsafeStart or StoreDefect. If Prohibition.IsUnstated is true, the obstacle ranks after
+	// DataAtRisk.
 	RestartForbidden Obstacle = "restart-forbidden"
-	// Recovering means that a node has just restarted, or that a replica is catching up. If the only
-	// cause is that the spares for this particular stop are behind, the obstacle ranks just before
-	// TooLittleRedundancy.
+	// Recovering means that a node has just restarted, or that a replica is catching up. It has a
+	// lower rank, just before TooLittleRedundancy, if the only cause is that the replicas which would
+	// take over after this particular stop are behind.
 	Recovering Obstacle = "recovering"
 	// PredictedOutage means that stopping the nodes would cause an outage, and that the cluster
 	// already has a fault, or may have one.
@@ -324,8 +325,9 @@ func (c *criterion) find(s *proposedStop) []Reason {
 	return reasons
 }
 
-// isForbidden returns a test for whether the stop is subject to a prohibition with the given
-// obstacle. The test ignores prohibitions for which IsUnstated is true.
+// isForbidden returns a function for a row of stopCriteria. That function reports whether a
+// prohibition with the given obstacle forbids the stop. It ignores the prohibitions that the
+// verdict does not mention (see Prohibition.IsUnstated).
 func isForbidden(obstacle Obstacle) func(*proposedStop) bool {
 	matches := func(p Prohibition) bool { return p.Obstacle == obstacle && !p.IsUnstated }
 	return func(s *proposedStop) bool { return slices.ContainsFunc(s.prohibitions, matches) }

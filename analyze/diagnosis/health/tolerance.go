@@ -91,8 +91,9 @@ func (st *Status) presentTolerance() FaultTolerance {
 	return st.SettledTolerance
 }
 
-// answersForStoppingEachNode decides for each node that is up whether it may stop, and returns the
-// answers that occur. It omits those that only lack evidence which fault tolerance does not need.
+// answersForStoppingEachNode calls Status.Decide for the stop of each node that is up, and returns
+// the set of answers. It ignores an answer with the obstacle MissingEvidence, unless evidence for
+// ClaimFaultTolerant is missing too.
 func (a *assessor) answersForStoppingEachNode() map[Answer]bool {
 	status := a.status
 	answers := make(map[Answer]bool)
@@ -129,8 +130,9 @@ func (a *assessor) isPlacementUnobserved() bool {
 	return a.hasUnknownPlacement() || lacksProcessors
 }
 
-// addRedundancy adds the effect of one more node failure. That effect is of no interest while the
-// cluster may have an outage, or while no node may restart anyway.
+// addRedundancy adds the conditions that state what one more node failure would do, such as
+// FaultTolerant or CriticalNodes. It adds none while the cluster may have an outage, or while a
+// defect of the metadata store forbids restarts anyway.
 func (a *assessor) addRedundancy() {
 	status := a.status
 	service := status.service()
@@ -191,7 +193,8 @@ func (a *assessor) addSinglePointsOfFailure(service Service) {
 	}
 }
 
-// addScope adds what the capture does not show about a cluster that may be available.
+// addScope adds the conditions that state what the capture does not show: ClaimsUnknown,
+// ExternalStoreAssumed and LivenessUnknown, where they apply. It then calls addAllAvailable.
 func (a *assessor) addScope() {
 	status := a.status
 	if status.service().isServing() {
@@ -230,12 +233,14 @@ type CriticalDomains struct {
 	Total, Needed int
 }
 
-// minDomainsForQuorum is the fewest domains over which voters can keep a majority without any one.
+// minDomainsForQuorum is the smallest number of zones or regions over which the voters of the
+// metadata store must be spread, so that a majority survives the loss of any one.
 const minDomainsForQuorum = 3
 
-// survivesAtReplicationScope reports whether the cluster stays available without any one domain of
-// each scope over which the replication of logs or partitions spreads copies. If not, it adds that
-// as a condition.
+// survivesAtReplicationScope reports whether the cluster stays available after the loss of any one
+// zone, and of any one region. It tests zones only if the replication of logs or partitions spreads
+// copies over several zones, and likewise regions. Unless the result is Yes, it adds the condition
+// CriticalDomain.
 func (a *assessor) survivesAtReplicationScope() sim.Tristate {
 	status := a.status
 	for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
