@@ -129,9 +129,9 @@ func nodeSizeLimits(network, client string) (limits []SizeLimit) {
 }
 
 // findFullLogMetadata returns the defect StoreRejectsWrite if the log metadata has reached a known
-// size limit, or if a server log shows that a write of it was rejected as too large. It ignores a
-// rejection for the message size limit from before the capture, if the capture shows that there is
-// room again.
+// size limit, or if a server log shows that a write of it was rejected as too large. A write that
+// exceeded the message size limit is ignored if it was rejected before the capture began, and the
+// capture shows that the document has room again.
 func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found bool) {
 	defect = StoreDefect{
 		Kind: StoreRejectsWrite, Document: documents.BifrostConfig, Key: string(documents.BifrostConfig),

@@ -15,8 +15,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A StoreDefectKind is a reason why the metadata store cannot start a node. The values appear in
-// JSON reports.
+// A StoreDefectKind is a reason why a node cannot start correctly from the contents of the metadata
+// store. The values appear in JSON reports.
 type StoreDefectKind string
 
 // The values of StoreDefectKind.
@@ -155,10 +155,12 @@ func documentPos(capture *evidence.Capture, kind documents.Kind) text.Position {
 	return text.Position{File: source, Line: 1, Column: 1}
 }
 
-// SuspectedStoreDefects returns the documents of which the nodes use a newer version than the
-// captured one, if the capture cannot show which was read first. Small leads in documents that
-// Restate changes by itself are left out: nodes of healthy clusters are often a few versions ahead
-// of the captured bifrost_config.
+// SuspectedStoreDefects returns the defects that the capture suggests, but does not prove. In each,
+// the nodes use a newer version of a document than the store returned, but the document may simply
+// have changed between the two reads.
+//
+// It ignores a difference of a few versions in a document that Restate changes by itself: nodes of
+// healthy clusters are often a few versions ahead of the captured bifrost_config.
 func SuspectedStoreDefects(capture *evidence.Capture) (defects []StoreDefect) {
 	if ClusterMismatch(capture) != nil {
 		return nil
@@ -174,8 +176,10 @@ func SuspectedStoreDefects(capture *evidence.Capture) (defects []StoreDefect) {
 	return defects
 }
 
-// FailedRereads returns a failed request for each document of which the nodes use a newer version
-// than the captured one, if the second read, which would have told a race from a restore, failed.
+// FailedRereads returns the failed second reads that leave a defect unproven. If the nodes use a
+// newer version of a document than the captured one, either the document changed during the
+// capture, or the store was restored from a backup. Reading the version again at the end of the
+// capture would have shown which.
 func FailedRereads(capture *evidence.Capture) (failed []evidence.FailedRequest) {
 	for _, lead := range versionLeads(capture) {
 		if !lead.proven && capture.Record.IsFinalVersionLost(lead.Key) {
@@ -277,14 +281,16 @@ func isTooLargeToRead(capture *evidence.Capture, kind documents.Kind) bool {
 	})
 }
 
-// A versionLead is a document of which a node uses a newer version than the store returned.
+// A versionLead records that a node uses a newer version of a document than the metadata store
+// returned. The node is then said to lead the store.
 type versionLead struct {
 	StoreDefect
 	// proven is false if the document may have changed between the two reads.
 	proven bool
 }
 
-// A nodeView is the version of a document that a row of a SQL table shows in use.
+// A nodeView is the version of a document that one node uses, according to a row of one of
+// Restate's SQL tables.
 type nodeView struct {
 	version uint64
 	table   documents.Kind
@@ -293,8 +299,9 @@ type nodeView struct {
 	age time.Duration
 }
 
-// processorView returns the view of a processor that uses version, a schema version or a leader
-// epoch. It learns both from records, so it has known them for as long as it has been idle.
+// processorView returns the nodeView for a partition processor that uses the given version, which
+// is a schema version or a leader epoch. A processor learns both from log records, so it has used
+// the version for at least as long as it has been idle.
 func processorView(processor *evidence.ProcessorStatus, version uint64) nodeView {
 	return nodeView{version: version, table: documents.LiveProcessors, pos: processor.Pos, age: processor.IdleDuration}
 }
@@ -322,8 +329,9 @@ func versionLeads(capture *evidence.Capture) (leads []versionLead) {
 	return appendAbsentEpoch(capture, leads)
 }
 
-// appendDocumentLead appends a lead if view is ahead of the stored document of the given kind, or
-// shows a schema registry that the store lacks.
+// appendDocumentLead appends a versionLead to leads if the node in view uses a newer version of the
+// document of the given kind than the metadata store returned. It also appends one if the node uses
+// a schema registry that the store lacks.
 func appendDocumentLead(
 	capture *evidence.Capture, leads []versionLead, kind documents.Kind, view nodeView,
 ) []versionLead {
@@ -354,8 +362,8 @@ func newestSchemaView(capture *evidence.Capture) (newest nodeView) {
 	return newest
 }
 
-// appendOutdatedEpoch appends a lead for the first processor, if any, whose leader epoch is above
-// the stored one.
+// appendOutdatedEpoch looks for the first partition processor whose leader epoch is above the epoch
+// in the metadata store. If there is one, it passes the difference to appendLead.
 func appendOutdatedEpoch(capture *evidence.Capture, leads []versionLead) []versionLead {
 	for i := range capture.Live.Processors {
 		processor := &capture.Live.Processors[i]
@@ -383,9 +391,10 @@ func storedEpoch(capture *evidence.Capture, id cluster.PartitionID) *snapshots.E
 	return capture.Epoch(id)
 }
 
-// appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has
-// had a leader. Of several such partitions it selects the one that has been idle longest, which is
-// the best evidence against a first election during the capture.
+// appendAbsentEpoch appends a versionLead to leads if the metadata store lacks the epoch metadata
+// of a partition that has had a leader. If there are several such partitions, it selects the one
+// that has been idle longest. That partition is the least likely to have elected its first leader
+// during the capture.
 func appendAbsentEpoch(capture *evidence.Capture, leads []versionLead) []versionLead {
 	absent := make(map[string]bool)
 	for _, gap := range capture.Gaps {
@@ -427,8 +436,10 @@ func hasDroppedSegments(capture *evidence.Capture, id cluster.PartitionID) bool 
 	return log != nil && len(log.Segments) > 0 && log.Segments[0].BaseLSN > cluster.OldestLSN
 }
 
-// appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
-// proves the defect. stored is the captured document, or nil if the store lacks it.
+// appendLead appends a versionLead for defect to leads if view.version is above the version in the
+// metadata store. That version is defect.Stored, unless the capture read it again at its end. The
+// lead is marked as proven if there was such a second read, or if rulesOutRace is true. The
+// parameter stored is the captured document, or nil if the store lacks it.
 func appendLead(
 	capture *evidence.Capture, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView,
 ) []versionLead {
@@ -453,8 +464,10 @@ func appendLead(
 // a document at most once.
 const maxOperatorRace = 10 * time.Second
 
-// rulesOutRace reports whether a capture that did not read the versions again still shows that the
-// nodes' lead is not a change between the two reads.
+// rulesOutRace reports whether defect is proven although the capture did not read the document's
+// version a second time. A node can appear to be ahead of the metadata store merely because the
+// document changed after the store was read, and before the node was queried. The result is true if
+// the capture, mainly by the times of these two requests, rules that out.
 func rulesOutRace(capture *evidence.Capture, defect *StoreDefect, view nodeView) bool {
 	read := answeredRequest(capture.Record, defect.Key)
 	query := successfulRequest(capture.Record, string(view.table))
