@@ -186,7 +186,8 @@ func logKeys(snapshot *snapshots.Snapshot, finding *lint.Finding) (keys []any) {
 	return nil
 }
 
-// logOf returns the log of the subject's partition, or else the subject's own, which may be nil.
+// logOf returns the id of the log that the subject's partition reads. If the subject has no
+// partition that is in the partition table, it returns subject.Log, which may be nil.
 func logOf(snapshot *snapshots.Snapshot, subject *lint.Subject) *cluster.LogID {
 	if subject.Partition != nil {
 		if partition := snapshot.Partitions.Get(*subject.Partition); partition != nil {
@@ -282,8 +283,9 @@ func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *lint.Repair 
 }
 
 // mayBeAvailable reports whether the subject of the finding f can be available in at least one of
-// the scenarios. For a whole document, it tests whether new segments or replicas can be placed, and
-// for any other subject the metadata quorum.
+// the scenarios. If the subject is the log metadata or the partition table, "available" means that
+// new segments or new replicas, respectively, can be placed. For any other subject that is not a
+// log, a partition or a replica, it means that the metadata store has a quorum.
 func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
 	return scenarios.Unanimous(func(scenario *sim.Scenario) sim.Tristate {
 		switch subject := &f.Subject; {

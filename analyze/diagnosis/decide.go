@@ -15,7 +15,8 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// Criteria extend those of the engine by demands on the health of the cluster.
+// Criteria decide whether a capture passes. They extend analyze.Criteria by a requirement on the
+// health of the cluster.
 type Criteria struct {
 	analyze.Criteria
 	// RequireFaultTolerance fails a cluster that does not tolerate the loss of any one node right
@@ -40,7 +41,8 @@ func (r *Result) Decide(criteria Criteria) {
 }
 
 // verdictOnIncompleteCheck returns the verdict on a capture that does not meet
-// Criteria.RequireComplete. A verdict that would read as a pass gives way to what is required.
+// Criteria.RequireComplete. If the existing verdict would read as a pass, it is replaced by one
+// that says what a complete check still needs.
 func (r *Result) verdictOnIncompleteCheck() Verdict {
 	before := r.Verdict
 	readsAsPass := before.Severity == 0 || before.Severity == lint.Warning
@@ -126,8 +128,8 @@ func (r *Result) describeMissingRedundancy() string {
 	return ""
 }
 
-// addOutcome adds the outcome of result, unless the verdict or the notice of a crash already states
-// it.
+// addOutcome prints result.Outcome, which says whether the capture passed, failed or was not
+// checked. It prints nothing if the verdict or the notice of a crashed rule already says so.
 func addOutcome(p *page.Page, result *Result) {
 	isStated := result.Verdict.Severity == lint.Error && result.Criteria.Fails(lint.Error)
 	if result.Outcome.State == outcome.NotChecked {

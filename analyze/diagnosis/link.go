@@ -85,9 +85,9 @@ func (r *Result) problemsBehind(condition *health.Condition) []*analyze.Problem 
 	return lists.Filter(serious, func(p *analyze.Problem) bool { return p.Outage })
 }
 
-// problemsOfStep returns the ids of the problems that step repairs, in ascending order. If the
-// goals of the step belong to no problem, it returns the ids of their conditions instead. owners is
-// the result of problemsByGoal.
+// problemsOfStep returns the ids of the problems that step repairs, in ascending order. If the step
+// was planned only for conditions of the cluster that belong to no problem, it returns the ids of
+// those conditions instead. owners is the result of problemsByGoal.
 func (index *goalIndex) problemsOfStep(
 	step actions.Step, origin *planner.StepOrigin, owners [][]*analyze.Problem,
 ) []actions.ProblemID {

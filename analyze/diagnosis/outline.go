@@ -61,7 +61,8 @@ type Remainder struct {
 	isStated bool
 }
 
-// A RemainReason is the reason of a Remainder. Its value appears in JSON reports.
+// A RemainReason says why a plan leaves a problem unrepaired (see Remainder). Its value appears in
+// JSON reports.
 type RemainReason string
 
 // The values of RemainReason.
@@ -117,8 +118,9 @@ func (r *Result) canWait(problem *analyze.Problem) bool {
 // hasOwnSteps reports whether problem has steps outside the plan, which are printed with it.
 func hasOwnSteps(problem *analyze.Problem) bool { return len(report.OwnSteps(problem)) > 0 }
 
-// addConditions appends an entry to o.Main for each kind of condition that a step of plan lists in
-// its Problems. Steps do that for a condition that no finding reports.
+// addConditions appends entries to o.Main for the conditions that the plan repairs although no
+// finding reports them. It adds one entry for each kind of condition whose id is in the Problems
+// field of some step.
 func (o *Outline) addConditions(status *health.Status, plan []actions.Step) {
 	for _, same := range lists.GroupBy(status.Conditions, func(c health.Condition) health.Kind { return c.Kind }) {
 		id := conditionID(&same[0])
@@ -129,8 +131,9 @@ func (o *Outline) addConditions(status *health.Status, plan []actions.Step) {
 	}
 }
 
-// remainders returns the branches of plan that leave the problem e unrepaired, each with the
-// reason. It returns nil if the problem has its own steps outside the plan.
+// remainders returns a Remainder for each branch of plan that leaves the problem e unrepaired. The
+// branches are the alternatives for a kept and for a lost disk. It returns nil if the problem has
+// its own steps outside the plan.
 func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
 	if e.Problem != nil && hasOwnSteps(e.Problem) {
 		return nil
@@ -176,8 +179,8 @@ func (o *Outline) Plans() (now, later page.Plan) {
 	return now, later
 }
 
-// goalOf returns the heading for steps that share a goal: that goal, followed in parentheses by the
-// letters of the problems that the steps repair.
+// goalOf returns the heading for a group of steps that have the same Goal. The heading is that
+// goal, followed in parentheses by the letters with which the report labels the repaired problems.
 func (o *Outline) goalOf(steps []actions.Step) string {
 	var letters []string
 	for _, entry := range o.Main {

@@ -32,7 +32,7 @@ type Checks struct {
 	RunPartial func(*Pass)
 }
 
-// Faults maps a kind of fault to the function that reports it.
+// Faults maps a kind of fault to the function with which a rule reports such faults as findings.
 type Faults map[health.Kind]func(*Pass, *health.Condition)
 
 // Bind implements lint.ModelChecks. m must be the model with which this package runs the engine.
@@ -71,7 +71,8 @@ func (m model) bind(run func(*Pass)) func(*lint.Pass) {
 	return func(pass *lint.Pass) { run(&Pass{Pass: pass, Capture: m.Evidence().Capture, Health: m.Status}) }
 }
 
-// report calls the function of each fault of the cluster, and links its findings to that fault.
+// report looks up each condition of the cluster in the map, by its kind, and calls the function
+// that it finds. The findings that the function reports are linked to that condition.
 func (faults Faults) report(pass *Pass) {
 	for i := range pass.Health.Conditions {
 		fault := &pass.Health.Conditions[i]

@@ -13,8 +13,8 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// A GoalList collects the goals for one plan, and records which findings they resolve. The zero
-// value is an empty list.
+// A GoalList collects the planner's goals (groups of actions) for one plan, and records which
+// findings they resolve. The zero value is an empty list.
 type GoalList struct {
 	goals     []remedies.Goal
 	byFinding map[*lint.Finding][]int // indexes of goals
@@ -44,9 +44,10 @@ func (list *GoalList) planUnder(prohibitions health.Prohibitions, status *health
 	return plan
 }
 
-// EndLike shortens the plan whole, a result of Plan, if the plan of checked was shortened too. It
-// then returns the steps up to the next capture, and shortens the Steps of each finding to match.
-// Otherwise it returns whole.
+// EndLike makes a plan stop early if the plan in checked does, which happens when the remaining
+// steps need a new capture. whole must be a result of list.Plan. If the plan in checked stops
+// early, EndLike returns the steps of whole up to that capture, and shortens the Steps of each
+// finding to match. Otherwise it returns whole unchanged.
 func (list *GoalList) EndLike(checked *Result, whole *planner.Plan) *planner.Plan {
 	if slices.EqualFunc(checked.wholePlan, slices.Concat(checked.Steps, checked.LaterSteps), actions.Step.Equal) {
 		return whole
@@ -84,8 +85,9 @@ func (r *Result) plan(prohibitions health.Prohibitions) (steps, later, whole []a
 	return steps, later, whole
 }
 
-// addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the
-// next plan says that the error remains. It reports whether it added one.
+// addUnrepaired finds the errors that built-in rules report and that no step repairs. For each such
+// rule it adds a goal whose only action says that no repair is known, so that the next run of the
+// planner includes that statement. It reports whether it added a goal.
 func (index *goalIndex) addUnrepaired() bool {
 	byRule := make(map[string]int)
 	for f := range index.result.Unsuppressed {
@@ -103,8 +105,8 @@ func (index *goalIndex) addUnrepaired() bool {
 	return len(byRule) > 0
 }
 
-// Goals returns, for each of r.Problems, the goals that the planner gets in order to resolve that
-// problem.
+// Goals returns the planner's input for each element of r.Problems: the goals (groups of actions)
+// that resolve that problem.
 func (r *Result) Goals() [][]remedies.Goal {
 	index := newGoalIndex(r)
 	goals := make([][]remedies.Goal, len(r.Problems))
@@ -126,7 +128,8 @@ func (r *Result) Goals() [][]remedies.Goal {
 	return goals
 }
 
-// A goalIndex holds the goals of the conditions and the findings of one result.
+// A goalIndex holds the planner's input for one Result: the goals (groups of actions) that repair
+// the cluster's conditions and resolve the findings.
 type goalIndex struct {
 	GoalList
 	result *Result
@@ -170,8 +173,9 @@ func newGoalIndex(result *Result) *goalIndex {
 	return index
 }
 
-// of returns the indexes of the goals that resolve finding: those of its causes or, if they have
-// none, those of its condition and its own. The first call for a finding adds its goal.
+// of returns the indexes of the goals that resolve finding. These are the goals of the findings
+// that cause it. If there are no such goals, it returns the result of addOwnGoal, which it calls at
+// most once for each finding.
 func (index *goalIndex) of(finding *lint.Finding) (own []int) {
 	if known, isKnown := index.byFinding[finding]; isKnown {
 		return known
@@ -190,8 +194,11 @@ func (index *goalIndex) of(finding *lint.Finding) (own []int) {
 	return index.byFinding[finding]
 }
 
-// addOwnGoal adds a goal for the actions of finding, and returns its index after those of the goals
-// for the finding's condition. Advice that is independent of the cluster yields to the latter.
+// addOwnGoal adds a goal for the actions of finding. It returns the indexes of the goals for the
+// fault that the finding reports, followed by the index of the new goal.
+//
+// It adds no goal if the finding has no actions. Nor does it if the fault already has goals, and
+// the finding's actions neither change the cluster nor depend on it.
 func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 	list := finding.Actions
 	if index.mixesClusters { // a command could change the wrong one
@@ -211,8 +218,9 @@ func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 	return append(ofFault, len(index.goals)-1)
 }
 
-// ofFault returns the index of the goal for a fault, which may be nil, if that has actions. Any
-// fault may be the cause of an outage, so for an outage it returns those of all faults.
+// ofFault returns the indexes of the goals that repair fault, or nil if fault is nil. Normally that
+// is the fault's own goal, provided that it has actions. Any fault may be the cause of an outage,
+// so for an outage the result includes the goals of all faults in the numbered plan.
 func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 	if fault == nil {
 		return nil
@@ -231,8 +239,8 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 	return own
 }
 
-// stageOf returns the stage for the actions of a finding that is part of a problem with the given
-// severity.
+// stageOf returns the stage (the section of the plan) in which the given actions of a finding
+// belong. severity is that of the problem which contains the finding.
 func stageOf(list actions.List, severity lint.Severity) remedies.Stage {
 	switch {
 	case severity < lint.Warning || planner.AreIndependent(list):

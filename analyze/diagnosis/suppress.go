@@ -8,8 +8,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// suppresses reports whether fault, a condition of r.Health, has findings and all are suppressed.
-// Nothing is suppressed during an outage, because any fault may be its cause.
+// suppresses reports whether at least one finding reports fault, and all such findings are
+// suppressed. fault is a condition of r.Health. The result is always false during an outage,
+// because any fault may be its cause.
 func (r *Result) suppresses(fault *health.Condition) bool {
 	isReported := false
 	members := make(map[cluster.NodeID]bool)
@@ -31,8 +32,9 @@ func (r *Result) suppresses(fault *health.Condition) bool {
 	return isReported && r.Health.Service != health.Outage
 }
 
-// reportsMemberOf reports whether fault is about nodeset members that lack their copies, and f says
-// that one of them is absent or has lost its data.
+// reportsMemberOf reports whether the finding f explains a part of fault. That is the case if fault
+// is about nodeset members that lack their copies, and f says that one of those members is absent
+// or has lost its data.
 func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
 	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing
 	lacksCopies := f.IsAboutMember() || f.Rule == lint.RuleLogServerDataLoss

@@ -45,13 +45,13 @@ func (u *UngatedRestart) IsClearCut() bool {
 	return u.IsAllowed() && !hasCondition && u.Price.IsZero()
 }
 
-// UngatedRestartOf returns the assessment of a restart of the given node that the plan needs
-// although MayStop refuses it. If several steps need the restart, it uses the first that has no
-// pending steps before it, or else the first.
+// UngatedRestartOf checks whether the given node may restart as an exception: the repair plan needs
+// the restart, although MayStop refuses it. If several steps need the restart, the result describes
+// the first one that need not wait for earlier steps, or else the first one.
 //
 // It returns nil if the plan needs no such restart. It also returns nil if no exception is possible
-// now: the node is absent or not up, a prohibition concerns it, or some open segment has an absent
-// or disabled member.
+// now: the node is absent or not up, a prohibition forbids its restart, or some open segment has an
+// absent or disabled member.
 func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 	if r.Health.IsAbsent(id) || !r.Health.IsUp(id) || len(r.ProhibitionsAgainst(id)) > 0 {
 		return nil
@@ -77,8 +77,9 @@ func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 	return first
 }
 
-// mayRestartUngated reports whether step, or one of its checks, may restart the given node as an
-// exception from the restart gate.
+// mayRestartUngated reports whether step may require a restart of the given node even if MayStop
+// refuses it. The restart can be part of the step itself, or become necessary if one of the step's
+// checks fails.
 func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
 	if step.IsUngated {
 		return step.Downtime.AnyNode || slices.Contains(step.Downtime.Nodes, id)
