@@ -252,9 +252,9 @@ func (e *ClusterEvidence) IsVoterWithoutRole(node *snapshots.Node) bool {
 // they count toward the metadata quorum. None of them runs a metadata server.
 func (e *ClusterEvidence) PossibleVoters() []cluster.NodeID { return e.voters.possible }
 
-// HasStaleMemberStates reports whether some of PossibleVoters cannot be voters. The cluster then
-// began on a release that gave the state member to every node, so that the state is no sign of a
-// fault.
+// HasStaleMemberStates reports whether at least one of PossibleVoters cannot really be a voter.
+// That shows that the cluster began on a release that gave the metadata server state "member" to
+// every node. This state is then no sign of a fault.
 func (e *ClusterEvidence) HasStaleMemberStates() bool {
 	return e.voters.maxPossible < len(e.voters.possible)
 }

@@ -294,8 +294,9 @@ func newObserved(nodeCount int) *observed {
 	return empty
 }
 
-// showsLinkFailure reports whether observation is a failed request that its target does not
-// explain.
+// showsLinkFailure reports whether observation is a failed request that indicates a broken link. A
+// request does not count if it was throttled or timed out, or if a restart of its target explains
+// the failure.
 func (e *ClusterEvidence) showsLinkFailure(observation *evidence.Observation) bool {
 	requestFailed := observation.State == evidence.Offline && observation.Direct
 	inconclusive := observation.Reason == evidence.Throttled || observation.Reason == evidence.TimedOut

@@ -79,7 +79,8 @@ const leaderElectionTimeout = 10 * time.Second
 // requests now.
 const recentApplyWindow = 3 * time.Second
 
-// isWithin reports whether age is less than limit. An age of 0 is unknown, and never is.
+// isWithin reports whether age is less than limit. It returns false for an age of 0, which stands
+// for an unknown age.
 func isWithin(age, limit time.Duration) bool { return age > 0 && age < limit }
 
 // newPartitionState infers the state of partition id, which reads log, from its epoch metadata and
@@ -162,9 +163,10 @@ func (e *ClusterEvidence) queriedAllRunning(nodes []cluster.NodeID) bool {
 	return slices.ContainsFunc(nodes, reported) && !slices.ContainsFunc(nodes, mayRunUnreported)
 }
 
-// IsReplicaWaiting reports whether a processor is neither active nor seen to get there: it is
-// starting, or it is behind the log and has not applied a record recently. Measured with Restate
-// 1.8.1: a replica whose records are on no log server stays in catching_up, and reports no error.
+// IsReplicaWaiting reports whether a replica is not active, and shows no progress toward becoming
+// active: it is starting, or it is behind the log and has not applied a record recently. Measured
+// with Restate 1.8.1: a replica whose records are on no log server stays in catching_up, and
+// reports no error.
 func IsReplicaWaiting(processor *evidence.ProcessorStatus) bool {
 	isStuckBehind := isFollowerBehind(processor) && !isAdvancing(processor)
 	return processor.ReplayStatus == cluster.ReplayStarting || isStuckBehind
@@ -250,8 +252,10 @@ func (p *PartitionState) addReplica(inferred *ClusterEvidence, processor *eviden
 	return replicaReady
 }
 
-// addWaitingReplica records a replica that is waiting or parked as starting and, if it is known to
-// have had enough time, as overdue. It returns the readiness of the replica.
+// addWaitingReplica adds a replica that is waiting, or that reports itself as broken, to
+// p.StartingReplicas. If the replica is known to have had enough time to start, and its node does
+// not reject writes, it is also added to p.OverdueReplicas. The function returns the readiness of
+// the replica.
 func (p *PartitionState) addWaitingReplica(
 	capture *evidence.Capture, processor *evidence.ProcessorStatus,
 ) replicaReadiness {
@@ -286,8 +290,9 @@ func (p *PartitionState) chooseLeader(inferred *ClusterEvidence, claimants []*ev
 	}
 }
 
-// allowForSilentReplicas withdraws the conclusions that a replica without a reported status could
-// disprove, and reports whether there is such a replica.
+// allowForSilentReplicas reports whether some replica of the partition did not report its status.
+// Such a replica may be able to start, or may even be the leader, so the function clears
+// p.CannotStart and p.AllReplicasQueried where it could disprove them.
 func (p *PartitionState) allowForSilentReplicas(inferred *ClusterEvidence) (found bool) {
 	for _, replica := range p.Replicas {
 		if slices.Contains(p.reportingNodes, replica) {

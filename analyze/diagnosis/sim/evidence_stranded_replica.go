@@ -22,8 +22,8 @@ type StrandedReplica struct {
 	Absent []cluster.NodeID
 }
 
-// findStranded returns what stops the processor, or nil if the capture does not show that a
-// segment does.
+// findStranded returns a StrandedReplica if the capture shows that the given replica is stuck at a
+// segment from which it cannot read its next record. Otherwise it returns nil.
 func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *StrandedReplica {
 	if processor.ReplayStatus != cluster.ReplayCatchingUp || processor.BrokenReason != "" {
 		return nil
@@ -141,8 +141,9 @@ func (p *PartitionState) IsStranded() bool {
 	return len(p.Stranded) == len(p.reportingNodes) || p.StrandedOn(p.Leader) != nil
 }
 
-// releaseStranded assumes that the replicas catch up that were waiting only for the restored nodes.
-// It does not modify the slices of p.
+// releaseStranded updates p for a repair that brings back the given nodes. A stranded replica that
+// was waiting only for these nodes is assumed to catch up. The function replaces slices of p
+// instead of modifying their elements.
 func (p *PartitionState) releaseStranded(restored []cluster.NodeID) {
 	var stillStranded []*StrandedReplica
 	for _, replica := range p.Stranded {

@@ -32,7 +32,8 @@ var inferences = []inference{
 	{ruleMaintenanceMode, (*ClusterEvidence).inferMaintenanceModes},
 }
 
-// The rules of inferences. The functions that apply them document the details.
+// The rules that belong to the steps in the list inferences. The function of each step documents
+// the details.
 var (
 	ruleUnjoinedServer = &ModelRule{
 		Name: "unjoined-server", MeasuredOn: on181,

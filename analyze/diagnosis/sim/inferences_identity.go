@@ -182,9 +182,9 @@ func (e *ClusterEvidence) seesAcceptedPeer(observer int) bool {
 	return false
 }
 
-// isShownRunningBy reports whether an observation of the node shows its current generation as alive
-// in its own view. Only an admin node reports its own view, so for any other it is enough that it
-// responded to restatectl.
+// isShownRunningBy reports whether the given observation of the node shows that it is running. That
+// is so if the node's current generation considers itself alive. Only admin nodes report that, so
+// for any other node it is enough that it responded to restatectl.
 func (n *Node) isShownRunningBy(observation evidence.Observation) bool {
 	isCurrent := observation.Target.Generation == n.Generation.Generation
 	if isCurrent && observation.Observer == n.ID && observation.State == evidence.Alive {

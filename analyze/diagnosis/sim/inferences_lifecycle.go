@@ -124,8 +124,9 @@ var ruleLogNotCreated = &ModelRule{
 	Doubt:  "The cluster had not created all its logs when the capture read the metadata.",
 }
 
-// inferMaintenanceModes finds the options in force that stop all work although every node is
-// healthy.
+// inferMaintenanceModes detects two options that stop all work although every node is healthy:
+// worker.disable-scheduler, and the metadata migration mode. It sets Node.SchedulerDisabled and
+// e.MigratingMetadata accordingly.
 func (e *ClusterEvidence) inferMaintenanceModes() {
 	for _, setting := range e.Capture.Live.SettingsOf(evidence.SettingDisableScheduler) {
 		if node := e.Node(setting.Node); node != nil && setting.Value == "true" && !e.lacksWorkerRole(node.ID) {

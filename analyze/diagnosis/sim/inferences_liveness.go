@@ -125,7 +125,8 @@ func (e *ClusterEvidence) appearsDead(node *Node, reportedDown, clientFailed boo
 	return reportedDown || node.StorageState.AwaitsRepair() || isMissed
 }
 
-// hasOutlived reports whether generation is known, and older than that of the node.
+// hasOutlived reports whether the given generation is known (not 0), and older than the node's
+// current one.
 func (n *Node) hasOutlived(generation uint32) bool {
 	return generation != 0 && generation < n.Generation.Generation
 }
@@ -212,8 +213,9 @@ func (e *ClusterEvidence) inferUnobservedLinks() {
 	}
 }
 
-// isMissedOnlyByUnknownPeer reports whether the node at index i runs, an unidentified peer failed
-// every time to reach it, and no failure of a known peer explains that.
+// isMissedOnlyByUnknownPeer reports whether the node at index i is running, and only a peer that
+// the capture does not identify failed to reach it. No unidentified peer may have reached the node,
+// and no known peer may have failed to.
 func (e *ClusterEvidence) isMissedOnlyByUnknownPeer(i int) bool {
 	signals := &e.observed.nodes[i]
 	isMissed := signals.unreachableFromUnknownPeer && !signals.reachedByUnknownPeer
@@ -296,8 +298,9 @@ func (e *ClusterEvidence) propagateGossip() {
 	}
 }
 
-// shareDeadVerdict makes target dead for the peers that observer considers alive, unless they have
-// observations of their own. Both are node indexes.
+// shareDeadVerdict records that the peers of observer also consider target dead. It does so for the
+// peers that observer considers alive, and that have no observation of target themselves. Both
+// arguments are node indexes.
 func (e *ClusterEvidence) shareDeadVerdict(observer, target int) {
 	for peer, toPeer := range e.links[observer] {
 		peerToTarget := &e.links[peer][target]
@@ -341,8 +344,9 @@ func (e *ClusterEvidence) detectClockSkew() {
 	}
 }
 
-// restoreSkewedLinks discards the "dead" verdicts on the working links of the node at index skewed.
-// Unless its clock lead is harmless, it leaves these links Unknown.
+// restoreSkewedLinks corrects the links of a node with clock skew, given by its index. On each
+// working link to or from that node, it marks the target as considered alive. Unless the skew is
+// harmless, it also marks the link's connectivity as Unknown.
 func (e *ClusterEvidence) restoreSkewedLinks(skewed int, harmless bool) {
 	for peer := range e.links {
 		if peer == skewed {

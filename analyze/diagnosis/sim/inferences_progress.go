@@ -64,8 +64,8 @@ var (
 	}
 )
 
-// A verdict is an availability that observations establish, with the rule that derives it. The
-// zero value means that they establish none.
+// A verdict is the availability of a partition according to observations, together with the rule
+// that derives it. The zero value means that the observations allow no conclusion.
 type verdict struct {
 	rule *ModelRule
 	// available replaces the result of the model if it is Yes or No. Unknown limits that result.
@@ -85,8 +85,9 @@ func (e *ClusterEvidence) ObservedAvailability(id cluster.PartitionID) Tristate 
 	return Unknown
 }
 
-// LeaderProgress returns what the progress samples show of the leader of partition, without the
-// samples of observers in a minority.
+// LeaderProgress returns whether the leader of partition advances, according to the capture's
+// repeated samples of its position in the log. It ignores samples that were taken on the minority
+// side of a network partition.
 func (e *ClusterEvidence) LeaderProgress(partition *snapshots.Partition) evidence.LeaderProgress {
 	return e.Capture.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, e.isTrustedObserver)
 }
@@ -127,8 +128,9 @@ func (n *Node) hasIngress() bool {
 	return n.Running != No && !n.replaced && n.HasRole(cluster.RoleHTTPIngress)
 }
 
-// IngressReads returns the reads of partition id, without those through nodes that are down or have
-// no ingress. A frozen node accepts connections, and another service may listen on the port.
+// IngressReads returns the test reads that the capture sent to the given partition through the
+// ingresses. It omits reads through nodes that are down or have no ingress. Those prove nothing,
+// because a frozen node accepts connections, and another service may listen on the port.
 func (e *ClusterEvidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
 	return slices.DeleteFunc(slices.Clone(e.Capture.Progress.ReadsOf(id)), func(read evidence.IngressRead) bool {
 		node := e.Node(read.Node)
@@ -176,7 +178,8 @@ func (e *ClusterEvidence) inferLinksFromReads() {
 	e.adoptProbedLinks(e.linksProbedByReads())
 }
 
-// linksProbedByReads returns whether reads got a response, by the indexes of ingress and leader.
+// linksProbedByReads returns, for each link from an ingress to a leader, whether the test reads
+// over that link got a response. The value is Unknown if the reads disagree.
 func (e *ClusterEvidence) linksProbedByReads() map[nodePair]Tristate {
 	isSteady := func(i int) bool { return i >= 0 && e.NodeStates[i].isStable() && e.NodeStates[i].isSettled() }
 	responded := func(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
@@ -229,8 +232,9 @@ func (e *ClusterEvidence) adoptProbedLinks(works map[nodePair]Tristate) {
 	}
 }
 
-// applyProgress corrects the states of all partitions by the progress samples and the ingress
-// reads, which outrank the signs in a single sample of the tables.
+// applyProgress corrects the states of all partitions according to the progress samples (repeated
+// queries of the positions in the log) and the test reads through the ingresses. These take
+// precedence over conclusions from a single query of the SQL tables.
 func (e *ClusterEvidence) applyProgress() {
 	if e.Capture.Progress == nil {
 		return
@@ -265,8 +269,9 @@ func (e *ClusterEvidence) applyProgress() {
 	}
 }
 
-// judgeProgress returns what the trend of a partition's leader and the reads of that partition
-// establish. ingresses is the number of ingresses that may be running.
+// judgeProgress derives the availability of a partition from two observations: whether its leader
+// advances, and how the test reads of the partition ended. ingresses is the number of ingresses
+// that may be running.
 func judgeProgress(trend evidence.Trend, reads readSummary, ingresses int) verdict {
 	onlyTimeouts := reads.responded == 0 && reads.timedOut > 0
 	majorityTimedOut := onlyTimeouts && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
@@ -285,8 +290,9 @@ func judgeProgress(trend evidence.Trend, reads readSummary, ingresses int) verdi
 	return verdict{}
 }
 
-// doubtUntestedPartition returns the reason, if any, to doubt the availability of a partition that
-// was seen neither to advance nor to fail. unreached is the result of findUnreachedNodes.
+// doubtUntestedPartition handles a partition that was seen neither to advance nor to fail. It
+// returns a verdict of Unknown if there is a reason to doubt that the partition is available, and
+// otherwise the zero verdict. The last argument is the result of findUnreachedNodes.
 func (e *ClusterEvidence) doubtUntestedPartition(
 	leader cluster.NodeID, log *logState, reads readSummary, unreached map[cluster.NodeID]bool,
 ) verdict {
@@ -302,10 +308,13 @@ func (e *ClusterEvidence) doubtUntestedPartition(
 	return verdict{}
 }
 
-// doubtSealedSegments leaves the availability of a partition unknown if log servers have sealed the
-// open segment of its log, and no segment is known to follow it or to be able to. Its leader stays
-// active meanwhile. The seal alone is no sign: an idle log gets its next segment with the next
-// append, provided that some member still has the last committed record.
+// doubtSealedSegments marks the availability of a partition as unknown if its log may be unable to
+// continue. That is so if log servers have sealed the open segment, no later segment was reported,
+// and no responding member has the last committed record. The partition's leader still appears
+// active in that state.
+//
+// A seal alone is no sign of a fault: an idle log gets its next segment with the next append,
+// provided that some member still has the last committed record.
 func (e *ClusterEvidence) doubtSealedSegments() {
 	if !e.HasLivenessData {
 		return
@@ -428,8 +437,9 @@ func (e *ClusterEvidence) findUnreachedNodes() map[cluster.NodeID]bool {
 	return asked
 }
 
-// doubtAboutLog returns the rule by which the observations of its partition leave log at best
-// unknown, or nil if there is none.
+// doubtAboutLog checks whether an observation of the log's partition, such as a stalled leader,
+// forbids the conclusion that log is writable. It returns the rule for that observation, or nil if
+// there is none.
 func (e *ClusterEvidence) doubtAboutLog(log *logState) *ModelRule {
 	if e.Capture.Progress == nil && len(log.sealedOn) == 0 {
 		return nil
@@ -442,8 +452,11 @@ func (e *ClusterEvidence) doubtAboutLog(log *logState) *ModelRule {
 }
 
 // overrideByObservation returns the availability of partition in the scenario: what the capture
-// observed, or else the result of the model. An observed outage outlasts further failures, except
-// that of the leader. Observed progress shows nothing about a modified scenario.
+// observed, or else the result of the model.
+//
+// An observed outage is assumed to continue if more nodes fail, unless the partition's leader is
+// among them. Observed progress counts only for the cluster as captured, and is ignored in a
+// modified scenario.
 func (s *Scenario) overrideByObservation(partition *snapshots.Partition) Tristate {
 	state := s.evidence.PartitionState(partition.ID)
 	observed := state.observed

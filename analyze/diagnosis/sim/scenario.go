@@ -58,7 +58,8 @@ type component struct {
 	logRedundancy    *logRedundancy // created on first use
 }
 
-// capabilities are all that a query knows about a component without looking at its nodes.
+// capabilities summarizes what a component as a whole can do. A query can read these fields without
+// accessing individual nodes.
 type capabilities struct {
 	metadataQuorum   Tristate // whether the component can commit metadata changes
 	hasController    bool     // an admin node can elect leaders and assign replicas
@@ -110,9 +111,10 @@ func (s *Scenario) isGossipOnly(i, j int) bool {
 	return bothStable && alive && !slices.ContainsFunc(s.components, hasBoth)
 }
 
-// provenGossipOnlyLinks returns gossipOnly without the links that are only assumed to be broken. A
-// prediction must not rely on those: if other links work, gossip may take another path. The links
-// of a node with clock skew stay, because their doubt is a fault of that node.
+// provenGossipOnlyLinks returns a copy of s.gossipOnly without the links that are only assumed to
+// be broken. A prediction must not rely on those: if other links work, gossip may take another
+// path. The links of a node with clock skew are kept, because a fault of that node is what makes
+// them uncertain.
 func (s *Scenario) provenGossipOnlyLinks() (links [][]bool) {
 	e := s.evidence
 	for i, row := range s.gossipOnly {
@@ -324,7 +326,8 @@ func (s *Scenario) isAnyNodeDown() bool {
 	return false
 }
 
-// isTraced reports whether the decisions of queries, or their looks at nodes, are being recorded.
+// isTraced reports whether the scenario currently records which rules decide its queries, or which
+// nodes the queries access.
 func (s *Scenario) isTraced() bool {
 	recordsLooks := s.probe != nil && s.probe.isRecording
 	return s.decisions != nil || recordsLooks

@@ -155,10 +155,12 @@ func (s *Scenario) isReportedFrom(c *component, state *PartitionState) bool {
 	return len(state.reportingNodes) == 0 || s.containsAny(c, state.reportingNodes)
 }
 
-// replicaBecomesActive reports whether a partition without a ready replica in component c gets one,
-// provided that its records can be read. replaced is whether dead replicas are replaced. Restate
-// does not replace a replica on a live node, even if it never starts, and whatever blocks that
-// replica may block one on another node too.
+// replicaBecomesActive reports whether a partition that has no ready replica in component c will
+// get one, assuming that its records can be read. The last argument is true if the failover
+// replaces dead replicas.
+//
+// Restate does not replace a replica on a live node, even if that replica never starts. And
+// whatever blocks that replica may block one on another node too.
 func (s *Scenario) replicaBecomesActive(c *component, state *PartitionState, replaced bool) Tristate {
 	isAlive := func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) }
 	if !slices.ContainsFunc(state.OverdueReplicas, isAlive) {

@@ -31,7 +31,8 @@ type failoverFacts struct {
 	snapshotUnusable     bool // the log is trimmed, and a replica is overdue
 }
 
-// replicasStay reports whether no replica is replaced, so that the log is not reconfigured.
+// replicasStay reports whether the failover keeps all replicas where they are. In that case, the
+// log is not reconfigured either.
 func (f failoverFacts) replicasStay() bool {
 	return f.dead == 0 || !f.hasController || f.placementFrozen || !f.canPlaceReplicas
 }
@@ -50,7 +51,8 @@ type failoverCase struct {
 	limit Tristate
 }
 
-// trialsSource is the source of the cases that were derived from the trials as a whole.
+// trialsSource is the ModelRule.Source of the failover cases that were derived from all failover
+// trials together.
 const trialsSource = "52 trials that killed 1 to 4 nodes of clusters of 3 to 6 nodes, with 428 partition results."
 
 // failoverCases lists the cases in order of precedence: the first one that applies decides. The
@@ -400,8 +402,9 @@ func (e *ClusterEvidence) isSnapshotLongDue(id cluster.PartitionID, interval tim
 	return isDated && e.Capture.Live.Time.Sub(latest.CreatedAt) >= 3*interval+time.Minute
 }
 
-// snapshotCoverage returns the highest LSN that a snapshot of leader's partition is known to cover,
-// and how far a healthy partition may be past it if a snapshot is due every interval records.
+// snapshotCoverage returns the highest LSN that a snapshot of the given leader's partition is known
+// to cover. maxLag is the number of records by which a healthy partition may be ahead of that LSN.
+// interval is the configured number of records between snapshots.
 func (e *ClusterEvidence) snapshotCoverage(
 	leader *evidence.ProcessorStatus, interval cluster.LSN,
 ) (covered, maxLag cluster.LSN) {

@@ -7,9 +7,10 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A LogOutlook states whether a log can go on. A log can be writable although it cannot be sealed.
-// It then works only until its sequencer exits or a seal is attempted: with Restate 1.8.1, a failed
-// `logs reconfigure` left such a log without writes.
+// A LogOutlook states whether a log can be written, and whether its open segment can be ended. A
+// log can be writable although it cannot be sealed. It then works only until its sequencer exits or
+// a seal is attempted: with Restate 1.8.1, a failed `logs reconfigure` left such a log without
+// writes.
 type LogOutlook struct {
 	// Write is whether the log accepts appends, in its open segment or in one that Restate opens by
 	// itself.
@@ -30,7 +31,8 @@ type LogOutlook struct {
 // that Restate can replace the open segment.
 func (o LogOutlook) LacksMembers() bool { return o.Seal != Unknown && o.FindTail != Yes }
 
-// LogOutlook returns whether the log id can go on, in the best component for each question.
+// LogOutlook returns whether the given log can be written, sealed and reconfigured, and whether its
+// tail can be found. Each answer is the best one among the components.
 func (s *Scenario) LogOutlook(id cluster.LogID) LogOutlook {
 	outlook := LogOutlook{Write: s.LogWritable(id)}
 	log := s.evidence.logState(id)
@@ -90,8 +92,10 @@ func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum)
 	return quorum.FMajority(func(m cluster.Member) bool { return s.respondsToSeal(c, from, m) }).Passed()
 }
 
-// sealDependsOnUnlisted reports whether placement has members that are removed or unknown, and
-// lacks an f-majority in component c if they are unknown, because Restate then counts them.
+// sealDependsOnUnlisted reports whether sealing a segment in component c depends on members of the
+// class cluster.Unlisted, which may be either removed or unknown. Restate counts unknown members in
+// quorums. The result is true if the placement has unlisted members, and lacks an f-majority when
+// they are counted.
 func (s *Scenario) sealDependsOnUnlisted(c *component, from int, placement *snapshots.Placement) bool {
 	if placement.MemberCounts.Unlisted == 0 {
 		return false
@@ -105,9 +109,10 @@ func (s *Scenario) sealDependsOnUnlisted(c *component, from int, placement *snap
 	return !s.hasFMajorityIn(c, from, &nodesetQuorum{Checker: cluster.NewChecker(members, placement.Replication)})
 }
 
-// sequencerRuns returns the value of logState.sequencerRuns for the open segment tail. A sequencer
-// is one process: it does not return when its node restarts. A node or a generation that the nodes
-// configuration does not know yet may have started after the export.
+// sequencerRuns reports whether the sequencer of the given open segment was running during the
+// capture. A sequencer is one process, so it does not return when its node restarts. The result is
+// never Yes for a node or a generation that the nodes configuration does not know yet, which may
+// have started after the export.
 func (e *ClusterEvidence) sequencerRuns(tail *snapshots.Segment) Tristate {
 	node := e.Node(tail.Sequencer.ID)
 	generation := tail.Sequencer.Generation
@@ -144,9 +149,12 @@ func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, inde
 	return No, anyNode
 }
 
-// closesIn returns LogOutlook.Seal and LogOutlook.FindTail for the node at index from in component
-// c. from may be anyNode. If a member has a record that it does not know to be committed,
-// finding the tail also takes enough members for a write quorum, whatever their storage state.
+// closesIn reports whether a node can seal the open segment of log, and whether it can find the
+// segment's tail (see LogOutlook). The node is in component c, and is given by its index or as
+// anyNode.
+//
+// If a member has a record that it does not know to be committed, finding the tail also takes
+// enough members for a write quorum, whatever their storage state.
 func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTail Tristate) {
 	tail := log.tail()
 	if s.countsWriteQuorum(tail.Placement) && s.toleratedFailuresForSeal(c, tail.Placement) >= 0 {
@@ -222,9 +230,10 @@ func (s *Scenario) canExtend(c *component, log *logState) Tristate {
 	return min(s.metadataQuorumOf(c), s.decide(ruleNextSegment, s.nextSegmentWritable(c, log)))
 }
 
-// staysWritable reports whether log, whose open segment has a write quorum in component c, is still
-// writable after Restate has replaced that segment, if it does. A segment that cannot be replaced
-// is writable for as long as its sequencer runs.
+// staysWritable reports whether log remains writable in component c, given that its open segment
+// has a write quorum there. Restate may replace that segment anyway (see reasonForNewSegment), and
+// the new segment must then be writable. If the replacement is impossible, the old segment is
+// writable for as long as its sequencer runs.
 func (s *Scenario) staysWritable(c *component, log *logState, quorum *nodesetQuorum) Tristate {
 	reason := s.reasonForNewSegment(c, log, quorum)
 	if reason == nil {

@@ -262,9 +262,10 @@ func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *node
 	return nil
 }
 
-// pendingSegmentWritable reports whether component c could write to the segment that the captured
-// leader is about to open in log, because it is not the sequencer. The result is Yes if it is the
-// sequencer or does not change the nodeset, and never No, because a node may fail before the move.
+// pendingSegmentWritable reports whether component c could write to a segment that is about to be
+// opened in log. A leader opens such a segment if it is not the log's sequencer yet. The result is
+// Yes if the captured leader already is the sequencer, or if the new segment would keep the
+// nodeset. It is never No, because a node may fail before the segment is opened.
 func (s *Scenario) pendingSegmentWritable(c *component, log *logState) Tristate {
 	evidence := s.evidence
 	tail := log.tail()
@@ -316,9 +317,9 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	return s.selectedNodesetWritable(c, log, responds)
 }
 
-// selectedNodesetWritable decides nextSegmentWritable by running Restate's selection. Leadership
-// may pass through other replicas while failures are detected one by one, so the result must not
-// depend on which node becomes the sequencer.
+// selectedNodesetWritable computes the result of nextSegmentWritable by simulating how Restate
+// selects a nodeset. Leadership may pass through other replicas while failures are detected one by
+// one, so the result must not depend on which node becomes the sequencer.
 func (s *Scenario) selectedNodesetWritable(c *component, log *logState, responds func(cluster.Member) bool) Tristate {
 	previous := log.lastPlacement()
 	worksWith := func(sequencer cluster.NodeID) bool {
@@ -406,9 +407,10 @@ func (s *Scenario) isEveryNodesetWritable(c *component) bool {
 	return s.reachable == nil && s.logRedundancyOf(c).forNewSegments >= 0
 }
 
-// distinctSequencers returns the working log servers of component c that are also workers, so that
-// they may sequence the segment after one with the placement previous, which may be nil. Of those
-// outside previous, it returns one for each location.
+// distinctSequencers returns the nodes of component c to try as the sequencer of a new segment.
+// They are working log servers that are also workers. The last argument is the placement of the
+// previous segment, or nil. The result includes every such node in the previous nodeset, but of the
+// others only one for each location.
 func (s *Scenario) distinctSequencers(c *component, previous *snapshots.Placement) (ids []cluster.NodeID) {
 	seen := make(map[cluster.Location]bool)
 	for _, member := range s.evidence.selector.candidates {

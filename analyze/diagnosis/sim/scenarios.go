@@ -50,8 +50,9 @@ func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
 	return scenario
 }
 
-// reachabilityAt returns the value of Scenario.reachable if the links work whose connectivity is at
-// least threshold. It is nil if all links work and no node considers another dead.
+// reachabilityAt returns the value for Scenario.reachable, in which a link works if its
+// connectivity is at least threshold. It returns nil if all links work and no node considers
+// another dead.
 func (e *ClusterEvidence) reachabilityAt(threshold Tristate) [][]bool {
 	fullyConnected := true
 	reachable := make([][]bool, len(e.connectivity))
@@ -129,8 +130,9 @@ func (ss Scenarios) AfterRemoval(ids ...cluster.NodeID) Scenarios {
 	return ss.WithoutVoters(ids...).Without(ids...)
 }
 
-// WithoutVoters returns the scenarios in which the metadata quorum is that of the members other
-// than ids. The votes of those nodes count until they stop.
+// WithoutVoters returns copies of the scenarios in which the given nodes are no longer members of
+// the metadata store, so that the size of the quorum depends only on the other members. The votes
+// of the given nodes still count for as long as these nodes run.
 func (ss Scenarios) WithoutVoters(ids ...cluster.NodeID) Scenarios {
 	return lists.Map(ss, func(s *Scenario) *Scenario {
 		evidence := *s.evidence
@@ -274,8 +276,9 @@ func (s *Scenario) HasFMajority(placement *snapshots.Placement) Tristate {
 }
 
 // MayLackTail reports whether a log is not known to be writable, and too few members of its open
-// segment may be left to find the tail. Measured with Restate 1.8.1: the partition of such a log
-// can stay without a leader, and a restart of its replicas does not help.
+// segment may be left to determine where that segment ends (its tail). Measured with Restate 1.8.1:
+// the partition of such a log can stay without a leader, and a restart of its replicas does not
+// help.
 func (s *Scenario) MayLackTail(log cluster.LogID) bool {
 	outlook := s.LogOutlook(log)
 	return outlook.Write != Yes && outlook.LacksMembers()

@@ -52,11 +52,13 @@ func (b *Budget) spend(work int64) bool {
 	return !b.IsSpent()
 }
 
-// A Simulator predicts what a cluster loses when nodes fail. It evaluates each part once, and
-// indexes it by the nodes that the evaluation looked at. After a failure it evaluates only the
-// parts of the failed nodes, unless a capability of the whole cluster has changed, such as its
-// metadata quorum. The results equal those of [Scenarios.Without]. It is not safe for concurrent
-// use.
+// A Simulator predicts what a cluster loses when nodes fail. The results equal those of
+// [Scenarios.Without]. It is not safe for concurrent use.
+//
+// To save time, it evaluates each Part (the metadata store, a log or a partition) once, and records
+// which nodes that evaluation accessed. After a failure, it evaluates a part again only if the part
+// accessed a failed node, or if a capability of the whole cluster has changed, such as its metadata
+// quorum.
 type Simulator struct {
 	before Scenarios
 	// baseline is before as a prediction sees it: no node has failed, but the observed states of
@@ -125,8 +127,9 @@ func NewSimulator(ss Scenarios) *Simulator {
 	return simulator
 }
 
-// NewCapacitySimulator is like NewSimulator, but ignores the captured logs and partitions, for a
-// cluster in which they will have moved.
+// NewCapacitySimulator is like NewSimulator, but the simulator evaluates only the metadata store
+// and the capacity for new segments. It ignores the captured logs and partitions, and so suits a
+// future state of the cluster in which they have moved to other nodes.
 func NewCapacitySimulator(ss Scenarios) *Simulator {
 	m := NewSimulator(ss)
 	m.add(Part{Kind: MetadataPart})
@@ -164,8 +167,9 @@ func (s *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
 	return loss
 }
 
-// evaluate returns the loss in the scenarios after, which differ from the baseline at most in the
-// parts affected.
+// evaluate computes the Loss for the given scenarios, in which some nodes have failed. It evaluates
+// only the parts with the given indexes (see affectedParts). All others keep their results from the
+// baseline.
 func (s *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	var changed []int32
 	var results []Availability
@@ -208,9 +212,9 @@ func (s *Simulator) effectsOfLostRoles(after Scenarios) (effects []Effect) {
 	return effects
 }
 
-// effectsWith yields the effects on the parts that are not certain to be available. The parts
-// changed, in ascending order, have the corresponding results, and all others those of the
-// baseline.
+// effectsWith yields the effects on the parts that are not certain to be available. The first
+// argument lists indexes into s.parts in ascending order, and the second gives the new availability
+// of each of those parts. All other parts keep their availability from the baseline.
 func (s *Simulator) effectsWith(changed []int32, results []Availability) iter.Seq[Effect] {
 	return func(yield func(Effect) bool) {
 		for k, i := range changed {
@@ -226,7 +230,8 @@ func (s *Simulator) effectsWith(changed []int32, results []Availability) iter.Se
 	}
 }
 
-// index adds the parts that the given number of failures may affect.
+// index extends s.parts so that it contains every part that the given number of simultaneous node
+// failures may affect.
 func (s *Simulator) index(failures int) {
 	if failures <= s.indexedFailures {
 		return
@@ -249,10 +254,12 @@ func (s *Simulator) index(failures int) {
 	s.indexedFailures = failures
 }
 
-// maxIndexedNodes is the largest number of nodes by which one part is indexed.
+// maxIndexedNodes is the largest number of nodes under which Simulator.byNode lists one part. A
+// part that depends on more nodes is evaluated again after every failure.
 const maxIndexedNodes = 24
 
-// add evaluates part in the baseline, and indexes it by the nodes on which the result depends.
+// add appends part to s.parts, with its availability while no node has failed. It also records
+// which nodes that result depends on, so that the part is evaluated again if one of them fails.
 func (s *Simulator) add(part Part) {
 	s.probe.nodes = s.probe.nodes[:0]
 	s.probe.isRecording = true
@@ -275,8 +282,8 @@ func (s *Simulator) add(part Part) {
 	}
 }
 
-// affectedParts returns, in ascending order, the parts that may differ between the baseline and the
-// scenarios after, in which the nodes failed are down.
+// affectedParts returns the indexes in s.parts of the parts whose availability may change if the
+// given nodes fail, in ascending order. The first argument holds the scenarios after that failure.
 func (s *Simulator) affectedParts(after Scenarios, failed []cluster.NodeID) (affected []int32) {
 	if !slices.EqualFunc(s.baseline, after, (*Scenario).keepsCapabilitiesIn) {
 		for i := range s.parts {
@@ -292,8 +299,9 @@ func (s *Simulator) affectedParts(after Scenarios, failed []cluster.NodeID) (aff
 	return slices.Compact(affected)
 }
 
-// keepsCapabilitiesIn reports whether after, which is s without some nodes, differs from s only for
-// the queries that look at those nodes.
+// keepsCapabilitiesIn compares s with the given scenario, in which some nodes of s have failed. It
+// reports whether the remaining nodes form the same components with the same capabilities. If so,
+// only the queries that access a failed node can have a different result.
 func (s *Scenario) keepsCapabilitiesIn(after *Scenario) bool {
 	isSame := func(a, b component) bool {
 		for node, isRunning := range after.running {

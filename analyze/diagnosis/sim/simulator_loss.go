@@ -8,9 +8,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Loss is what stops while some nodes are down. It omits what is unavailable with these nodes
-// too. Its lists are in ascending order, and must not be modified. The zero value means that
-// nothing stops.
+// A Loss lists what becomes unavailable if some nodes fail. It omits what was already unavailable
+// before the failure. Its lists are in ascending order, and must not be modified. The zero value
+// means that nothing stops.
 type Loss struct {
 	// Metadata is true if the metadata store loses its quorum.
 	Metadata bool `json:"metadata,omitempty"`
@@ -67,8 +67,9 @@ func (l Loss) Effects(yield func(Effect) bool) {
 	}
 }
 
-// LeavesUnknown reports whether the availability of some part is unknown while the nodes are down,
-// even if it was unknown before too.
+// LeavesUnknown reports whether the availability of the metadata store, a log or a partition is
+// unknown after the failure. Unlike Loss.Uncertain, it also counts those whose availability was
+// already unknown before.
 func (l Loss) LeavesUnknown() bool {
 	for effect := range l.Effects {
 		if effect.After.Unanimous == Unknown && effect.Before != No {
@@ -78,7 +79,8 @@ func (l Loss) LeavesUnknown() bool {
 	return l.Incomplete
 }
 
-// withEffects returns the loss that has the given effects instead of those of l.
+// withEffects returns a copy of l with the given effects. It recomputes the fields Metadata, Logs,
+// Partitions and Uncertain from them.
 func (l Loss) withEffects(effects iter.Seq[Effect]) Loss {
 	l.effects = effects
 	l.Metadata = false
@@ -107,7 +109,8 @@ func (l Loss) withEffects(effects iter.Seq[Effect]) Loss {
 	return l
 }
 
-// Mitigated returns the loss that remains if each part is at least as available as atLeast returns.
+// Mitigated returns a copy of l in which the availability of each part is raised to at least the
+// value that the given function returns for that part.
 func (l Loss) Mitigated(atLeast func(Part) Tristate) Loss {
 	var remaining []Effect
 	for effect := range l.Effects {
@@ -120,11 +123,13 @@ func (l Loss) Mitigated(atLeast func(Part) Tristate) Loss {
 	return l.withEffects(slices.Values(remaining))
 }
 
-// InRollingRestart returns the loss with the Partitions that stop if other nodes have restarted
-// before. Those restarts replace the open segments, so a node that every new segment needs stops
-// all partitions. Measured with Restate 1.7.12: with one of three log servers read-only, no
-// partition was available during the restart of either other, although a captured segment had a
-// write quorum.
+// InRollingRestart returns a copy of l whose Partitions are those that stop during a rolling
+// restart, in which other nodes have restarted earlier. The earlier restarts replace the open
+// segments. So all partitions stop if the failed node is one that every new segment needs.
+//
+// Measured with Restate 1.7.12: one of three log servers was read-only, and no partition was
+// available while either of the other two restarted, although a captured segment had a write
+// quorum.
 func (l Loss) InRollingRestart() Loss {
 	if l.NewSegments {
 		l.Partitions = l.evidence.PartitionsOfLogs()
