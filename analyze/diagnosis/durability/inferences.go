@@ -158,7 +158,8 @@ func (p *Partition) Doubts() []*Inference {
 	return lists.Filter(inferences, func(i *Inference) bool { return i.Doubt != "" && i.appliesTo(p) })
 }
 
-// hasLogletIn reports whether one of the ascending lists of loglets has one of the partition's log.
+// hasLogletIn reports whether any list in byNode contains a loglet of the partition's log. Each
+// list must be in ascending order.
 func (p *Partition) hasLogletIn(byNode map[cluster.NodeID][]cluster.LogletID) bool {
 	if p.Log == nil {
 		return false

@@ -213,8 +213,9 @@ func (s *Sources) possibleHolders(hole *Hole, cause holeCause) (nodes []cluster.
 	return nodes[:min(len(nodes), maxPossibleHolders)]
 }
 
-// allReplicasFlushed reports whether no present or pending replica is known to lack the records up
-// to lsn on its disk.
+// allReplicasFlushed reports whether every current and pending replica may have flushed the records
+// up to lsn to its disk. It returns false if some replica is known not to have done so, or if a
+// pending replica has not started.
 func (p *Partition) allReplicasFlushed(lsn cluster.LSN) bool {
 	mayHaveFlushed := func(processor evidence.ProcessorStatus) bool {
 		return processor.DurableLSN >= lsn || p.opening[processor.Node.ID]
@@ -262,8 +263,9 @@ func (p *Partition) TrimPoint() cluster.LSN {
 	return p.Trimmed.Last
 }
 
-// LastHole returns the hole with the highest LSNs, or nil if the log is complete. A snapshot or a
-// replica that includes this hole also includes the other one.
+// LastHole returns p.Missing or, if that is nil, p.Trimmed. That is the hole with the highest LSNs,
+// or nil if the log is complete. A snapshot or a replica that includes the records of p.Missing
+// also includes those of p.Trimmed.
 func (p *Partition) LastHole() *Hole { return cmp.Or(p.Missing, p.Trimmed) }
 
 // CanRebuild reports whether a correct replica can be built from the newest snapshot and the log,
@@ -302,8 +304,9 @@ func (p *Partition) Safety() Safety {
 }
 
 // DisksToKeep returns, in ascending order, the nodes whose partition stores have or may have
-// records that a new replica cannot get. Possible holders are included if they are draining, or if
-// no replica has the records. It returns nil if the partition can be rebuilt.
+// records that a new replica cannot get. A node in Hole.PossibleHolders is included only if it is
+// draining, or if no replica is known to have the records. It returns nil if the partition can be
+// rebuilt.
 func (p *Partition) DisksToKeep() []cluster.NodeID {
 	nodes := slices.Clone(p.AheadOfLog)
 	if p.LeftLocalLog == Yes { // each node that has led the partition has a part of its history
@@ -351,7 +354,8 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 	return p.startWithoutStore(node)
 }
 
-// catchUp is StartOn for a running replica that continues after the LSN applied.
+// catchUp returns the result of StartOn for a running replica that has applied the log up to the
+// given LSN.
 func (p *Partition) catchUp(node cluster.NodeID, applied cluster.LSN) Start {
 	if p.Missing != nil && applied < p.Missing.Last {
 		// the replica waits for the missing records instead of importing a snapshot
@@ -360,7 +364,8 @@ func (p *Partition) catchUp(node cluster.NodeID, applied cluster.LSN) Start {
 	return Start{Possible: p.canReadLocalSegments(node, applied), ReplayAfter: applied}
 }
 
-// startWithoutStore is StartOn for a node that has no usable partition store.
+// startWithoutStore returns the result of StartOn for a node that has no usable partition store
+// (the local database of a replica).
 func (p *Partition) startWithoutStore(node cluster.NodeID) Start {
 	hole := p.LastHole()
 	start := Start{Possible: Yes, NeedsSnapshot: hole != nil, ReplayAfter: max(p.SnapshotLSN, p.TrimPoint())}
@@ -383,9 +388,10 @@ func (p *Partition) startWithoutStore(node cluster.NodeID) Start {
 	return start
 }
 
-// canReadLocalSegments reports whether a node can read the records after the LSN applied that are
-// in segments of the local provider. Such a segment is on one node, which the metadata does not
-// name. It is on another node if the replica of that node has read it.
+// canReadLocalSegments reports whether the given node can read all records after the given LSN that
+// are in segments of the local provider. Such a segment is stored on a single node, which the
+// metadata does not name. If the replica on another node has read the segment, it must be stored
+// there, and the result is No.
 func (p *Partition) canReadLocalSegments(node cluster.NodeID, applied cluster.LSN) Tristate {
 	isOtherReader := func(other evidence.ProcessorStatus) bool {
 		return other.Node.ID != node && other.LastAppliedLSN >= p.lastLocalLSN

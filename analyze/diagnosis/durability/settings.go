@@ -17,11 +17,13 @@ type Mode string
 
 // The durability modes, each with the LSN up to which it trims.
 const (
-	// Balanced trims up to the archived LSN, once any replica has flushed it.
+	// Balanced trims up to the archived LSN (the position of a snapshot), once any replica has flushed
+	// the records up to that LSN to its disk.
 	Balanced Mode = "balanced"
 	// SnapshotOnly trims up to the archived LSN.
 	SnapshotOnly Mode = "snapshot-only"
-	// SnapshotAndReplicaSet trims up to the lower of the archived LSN and the lowest durable LSN.
+	// SnapshotAndReplicaSet trims up to the archived LSN (the position of a snapshot) or the lowest
+	// durable LSN of the replicas, whichever is lower.
 	SnapshotAndReplicaSet Mode = "snapshot-and-replica-set"
 	// ReplicaSetOnly trims up to the lowest durable LSN, regardless of snapshots.
 	ReplicaSetOnly Mode = "replica-set-only"
@@ -154,8 +156,8 @@ func (m *Model) workersByDestination() [][]cluster.NodeID {
 	return groups
 }
 
-// haveDifferentEndpoints reports whether the workers with an S3 destination differ in its endpoint.
-// The table config omits an unset endpoint, which stands for AWS.
+// haveDifferentEndpoints reports whether the workers with an S3 destination use different S3
+// endpoints. The SQL table "config" omits an unset endpoint, which stands for AWS.
 func (w workerSettings) haveDifferentEndpoints(destinationOf map[cluster.NodeID]string) bool {
 	endpointOf := make(map[cluster.NodeID]string)
 	for _, setting := range w.valuesOf(evidence.SettingSnapshotEndpoint) {

@@ -47,8 +47,9 @@ func findShortfalls(capture *evidence.Capture) (found []shortfall) {
 	return found
 }
 
-// shortMembers returns the members of segment that lack its last record, if the others are no write
-// quorum. It returns nil if a member has no row, or is already marked as having lost its copies.
+// shortMembers returns the members of segment that lack its last record, but only if the remaining
+// members do not form a write quorum. It returns nil if some member did not report on the segment,
+// or is already marked as having lost its copies.
 func shortMembers(
 	nodes *snapshots.NodesConfiguration, segment *snapshots.Segment, last cluster.LSN, rows []*evidence.LogletWorker,
 ) (short []cluster.NodeID) {
@@ -113,9 +114,9 @@ func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[clu
 	}
 }
 
-// LocationMayExplain reports whether the server id is listed in Short, but only for segments whose
-// last record is on enough nodes, in too few zones or regions. No copy need be lost then, because a
-// change of a member's location has the same effect.
+// LocationMayExplain reports whether the given log server is listed in Short, but possibly without
+// any lost copy. That is so if, in each of its segments there, the last record is on enough nodes,
+// and only in too few zones or regions. A change of a member's location has the same effect.
 func (stores *LogStores) LocationMayExplain(id cluster.NodeID) bool {
 	isOnTooFewNodes := func(loglet cluster.LogletID) bool { return lists.HasSorted(stores.onTooFewNodes, loglet) }
 	return stores.Short[id] != nil && !slices.ContainsFunc(stores.Short[id], isOnTooFewNodes)

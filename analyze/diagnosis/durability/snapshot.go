@@ -34,8 +34,10 @@ func (s *Sources) findSnapshot(tail cluster.LSN) (lsn cluster.LSN, isAheadOfLog 
 	return lsn, lsn > tail && takenBeforeTail && s.isTailCurrent()
 }
 
-// In the seconds by which a status can be outdated, a log is assumed to at most double its length,
-// within these bounds in records. A log that was idle for minIdleTime is assumed not to grow.
+// The status of a replica can be some seconds old. These constants bound how much its log may have
+// grown since. The log is assumed to have grown by at most its own length, clamped to between
+// minUnseenRecords and maxUnseenRecords. A log that was idle for minIdleTime is assumed not to have
+// grown.
 const (
 	minUnseenRecords = 100
 	maxUnseenRecords = 50_000
@@ -118,8 +120,9 @@ func (s *Sources) isStuckStarting(replica evidence.ProcessorStatus) bool {
 	return replica.ReplayStatus == cluster.ReplayStarting && replica.BrokenReason == "" && !s.opening[replica.Node.ID]
 }
 
-// isOutdated reports whether the status of a replica is older than the last trim: an active replica
-// cannot be behind the trim point. Admin nodes cache statuses for seconds, but not trim points.
+// isOutdated reports whether the status of a replica must be older than the last trim of its log.
+// That is so if it shows an active replica behind the trim point, which is impossible. Admin nodes
+// cache statuses for seconds, but do not cache trim points.
 func (s *Sources) isOutdated(replica *evidence.ProcessorStatus) bool {
 	return replica.ReplayStatus == cluster.ReplayActive && replica.LastAppliedLSN < TrimPoint(s.Log)
 }
@@ -219,8 +222,8 @@ func (s *Sources) allSequencersHaveReplicas(lsn cluster.LSN) bool {
 	return false // the segment that contained lsn has left the chain
 }
 
-// hasUnreportedReplica reports whether a live member of the replica set has no row. It may know of
-// a snapshot.
+// hasUnreportedReplica reports whether a live member of the replica set did not report the status
+// of its replica. That replica may know of a snapshot that the capture does not show.
 func (s *Sources) hasUnreportedReplica() bool {
 	epoch := s.model.capture.Epoch(s.ID)
 	if epoch == nil || epoch.Current == nil {
