@@ -126,8 +126,9 @@ func summarizeBlockers(removal *NodeRemoval) string {
 	return strings.Join(list, ", ")
 }
 
-// addNodeRemoval adds the verdict on one node. If joint is set, the remaining risk and the steps
-// are omitted, because those for several nodes follow.
+// addNodeRemoval adds the verdict on one node. joint is true if the node is removed together with
+// others. The remaining risk and the steps are then omitted, because addJointRemoval prints them
+// for all these nodes.
 func addNodeRemoval(p *page.Page, removal *NodeRemoval, joint bool) {
 	verdict := formatRemovalVerdict(removal)
 	if joint {
@@ -168,8 +169,9 @@ func describeNodeEntry(removal *NodeRemoval) string {
 	return strings.Join(facts, " · ")
 }
 
-// isRestatectlOutcomeNews reports whether the prediction for restatectl adds to the verdict. It
-// does not if restatectl refuses a blocked node too, or if the node was removed too early.
+// isRestatectlOutcomeNews reports whether it is worth printing what `restatectl nodes remove` would
+// do. It is not if the removal is blocked and restatectl would refuse it too, or if the node was
+// removed too early.
 func isRestatectlOutcomeNews(removal *NodeRemoval) bool {
 	accepts := removal.Restatectl.Accepts
 	refusesToo := removal.Verdict == RemovalBlocked && accepts != nil && !*accepts

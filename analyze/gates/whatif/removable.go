@@ -160,7 +160,8 @@ func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *Remova
 	}
 }
 
-// surveyRemovals returns the report on all nodes, which are not meant to be removed together.
+// surveyRemovals returns the report on all nodes of the cluster. Each node is evaluated as if it
+// were the only one to be removed.
 func (r *removalChecker) surveyRemovals(version string, all []cluster.NodeID) *RemovalReport {
 	if r.status.RedundancyIncomplete {
 		r.undecided.Add("capacity",
@@ -191,7 +192,8 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID) 
 	return report
 }
 
-// recordMissingEvidence sets canSimulate, and records what the capture lacks for any removal.
+// recordMissingEvidence adds to r.undecided the missing evidence that affects every removal,
+// whichever nodes leave. It also sets r.canSimulate.
 func (r *removalChecker) recordMissingEvidence() {
 	capture := r.capture
 	unreadable, _ := capture.Nodes.UnreadableIDs()
@@ -204,8 +206,8 @@ func (r *removalChecker) recordMissingEvidence() {
 	remedies.AddRemovalUnknowns(&r.undecided, r.status)
 }
 
-// recordPossibleVoters leaves the removal of the nodes ids undecided if one of them may count
-// toward the metadata quorum. It would go on counting after its removal.
+// recordPossibleVoters marks the removal as undecided if one of the given nodes may count toward
+// the metadata quorum. Such a node would still count after its removal.
 func (r *removalChecker) recordPossibleVoters(ids []cluster.NodeID) {
 	possible := lists.Filter(r.status.Evidence().PossibleVoters(), func(id cluster.NodeID) bool {
 		return slices.Contains(ids, id)

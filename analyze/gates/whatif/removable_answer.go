@@ -8,8 +8,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Decide returns whether all nodes of the report may be removed, or the change of its manifest be
-// made, and the reason as a sentence that can follow a colon. The answer is never health.Wait.
+// Decide returns whether all nodes of the report may be removed or, for a report on a manifest,
+// whether that manifest may be applied. The reason is a sentence that can follow a colon. The
+// answer is never health.Wait.
 func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	nodes := make(map[RemovalVerdict][]cluster.NodeID)
 	for i := range r.Nodes {
@@ -66,9 +67,9 @@ func describeLostWrites(prohibitions health.Prohibitions) string {
 	return "a stop can lose acknowledged writes"
 }
 
-// describeAbsent returns a space and a sentence if some nodes of r are not registered, and
-// otherwise "". A server with a similar name may run under another id, and the yes is not about
-// that server.
+// describeAbsent returns a sentence, with a leading space, that warns against stopping a server for
+// those nodes of r that are not registered. It returns "" if all are registered. A server with a
+// similar name may run under another id, and the answer "yes" does not apply to that server.
 func (r *RemovalReport) describeAbsent() string {
 	var absent []cluster.NodeID
 	for i := range r.Nodes {

@@ -275,8 +275,9 @@ func (r *removalChecker) anyNodeMatches(leaving diagnosis.NodeList, holds func(*
 	})
 }
 
-// describeShortage explains why the candidates other than leaving cannot satisfy the named
-// property.
+// describeShortage explains why a replication property cannot be satisfied without the leaving
+// nodes. The two strings are nouns for the message, such as "read-write log servers" and "log
+// replication".
 func describeShortage(leaving diagnosis.NodeList, candidates, property string, shortage *remedies.Shortage) string {
 	switch {
 	case shortage.MayBeRejected:
@@ -425,7 +426,8 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	}
 }
 
-// nodesOf returns the ids of all nodes of removals, and those of the registered ones.
+// nodesOf returns the node ids of the given removals. The second result contains only the
+// registered nodes.
 func nodesOf(removals []*NodeRemoval) (all, registered diagnosis.NodeList) {
 	for _, removal := range removals {
 		all = append(all, removal.Node)

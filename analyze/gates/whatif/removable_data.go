@@ -37,7 +37,9 @@ func newPartitionData(status *health.Status) partitionData {
 	}
 }
 
-// addDataBlockers adds the blockers that keep the partition stores of a worker in use.
+// addDataBlockers adds blockers if node is a worker whose partition data may still be needed. That
+// is so if no new replica of some partition can be built, or if a replica on another node has not
+// caught up yet.
 func (r *removalChecker) addDataBlockers(blockers *blockerSummaries, node *snapshots.Node) {
 	if !node.HasRole(cluster.RoleWorker) {
 		return
@@ -56,8 +58,9 @@ func (r *removalChecker) awaitedReplicas(leaving cluster.NodeID) health.Conditio
 	return health.AboutReplicas(health.SparesBehind, r.status.AwaitedSpares(health.Drain, leaving))
 }
 
-// recordMissingDataEvidence records what the capture lacks to show that the partition stores of the
-// workers among ids are no longer needed.
+// recordMissingDataEvidence marks the removal as undecided if one of the given nodes is a worker,
+// and some partition needs a snapshot that the capture does not show. The worker's own copy of that
+// partition may then still be needed.
 func (r *removalChecker) recordMissingDataEvidence(ids []cluster.NodeID) {
 	if len(r.data.unproven) > 0 && r.anyNodeMatches(ids, isWorker) {
 		r.undecided.Add("snapshots", "the capture does not show a snapshot from which to rebuild "+

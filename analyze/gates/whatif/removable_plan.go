@@ -60,8 +60,8 @@ func blockersOfRegistered(removals []*NodeRemoval) (blockers []Blocker) {
 	return blockers
 }
 
-// retirementGoal returns the goal that ends the references to a node and, if the node is
-// registered, takes it out of service.
+// retirementGoal returns the actions, as one goal for the planner, that make the metadata stop
+// referencing a node. If the node is registered, they also take it out of service.
 func (r *removalChecker) retirementGoal(removal *NodeRemoval) remedies.Goal {
 	list := retire.Node(r.capture.Snapshot, r.references, r.references.Lookup(removal.Node))
 	if removal.Class == cluster.Registered {
@@ -70,9 +70,10 @@ func (r *removalChecker) retirementGoal(removal *NodeRemoval) remedies.Goal {
 	return remedies.Goal{Actions: list}
 }
 
-// repositoryActions returns the actions that provide a snapshot repository, if one of goals trims
-// logs. Their restarts do the least harm before a drain. If the leaving nodes are down, the
-// restarts wait for a replacement instead.
+// repositoryActions returns the actions that set up a snapshot repository, if one of the given
+// goals trims logs. These actions restart nodes, which does the least harm before any node is
+// drained. If all leaving nodes are down, it returns nil, so that the restarts wait for a
+// replacement node.
 func (r *removalChecker) repositoryActions(leaving diagnosis.NodeList, goals []remedies.Goal) actions.List {
 	trims := func(goal remedies.Goal) bool { return goal.Actions.Has(actions.TrimLogs) }
 	if slices.ContainsFunc(goals, trims) && slices.ContainsFunc(leaving, r.status.IsUp) {
@@ -93,8 +94,9 @@ func (r *removalChecker) stopAndRemoveActions(leaving diagnosis.NodeList) action
 	return list
 }
 
-// recheckActions returns the last action of a blocked removal of all nodes, unless none is left to
-// remove. leaving are the registered ones.
+// recheckActions returns the action that ends the plan for a blocked removal: to check again
+// whether the nodes can be removed. The first list contains all nodes to remove, and the second
+// those that are still registered. It returns nil if the second list is empty.
 func recheckActions(all, leaving diagnosis.NodeList) actions.List {
 	if len(leaving) == 0 {
 		return nil
@@ -102,8 +104,9 @@ func recheckActions(all, leaving diagnosis.NodeList) actions.List {
 	return actions.List{actions.RecheckRemovable.For(message.Nodes(all...))}
 }
 
-// distributeSteps returns the steps of one plan for repairs, shared and perNode. It gives each of
-// removals the steps for the first two, and for the element of perNode with the same index.
+// distributeSteps makes one plan from the last three arguments, and returns its steps. It also sets
+// the Steps of each removal: removals[i] gets the steps for the repairs, for the shared actions,
+// and for perNode[i].
 func (r *removalChecker) distributeSteps(
 	removals []*NodeRemoval, repairs []remedies.Goal, shared actions.List, perNode []remedies.Goal,
 ) []actions.Step {
@@ -144,14 +147,14 @@ func (r *removalChecker) dependsOnRepairs(leaving diagnosis.NodeList, blockers [
 }
 
 // hasOtherDamage reports whether the logs have a problem that removing the given nodes does not
-// repair: local logs are left, or another node leaves segments under-replicated. Any node may then
-// hold the last copy of some data.
+// repair: logs of the local provider remain, or segments are under-replicated because of another
+// node. Any node may then hold the last copy of some data.
 func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
 	return r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
 }
 
-// drainActions returns the actions that take a registered node out of service. blockers are its
-// own.
+// drainActions returns the actions that take a registered node out of service. blockers are the
+// blockers of that node.
 func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) actions.List {
 	list := r.dataActions(node)
 	thisNode := message.Nodes(node.ID)
@@ -180,7 +183,8 @@ func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) 
 	return list
 }
 
-// capacityActions returns the action for a replacement node, if some of blockers are shortages.
+// capacityActions returns the action of adding a node, if some of the given blockers say that the
+// remaining nodes would lack a role or capacity. Otherwise it returns nil.
 func capacityActions(blockers []Blocker) actions.List {
 	var shortages []string
 	for _, b := range blockers {
@@ -201,8 +205,9 @@ func hasOutageBlocker(blockers []Blocker) bool {
 	return slices.ContainsFunc(blockers, func(b Blocker) bool { return b.Kind == BlockedByOutage })
 }
 
-// needsOtherNodesBack reports whether a node that stays is down, and the cluster would have an
-// outage without it and the leaving nodes. Restate places new segments on such a node.
+// needsOtherNodesBack reports whether the removal has to wait for the return of another node. That
+// is so if a node that is not leaving is down, and the cluster would have an outage after the
+// removal. Restate places new segments on a node even while it is down.
 func (r *removalChecker) needsOtherNodesBack(leaving diagnosis.NodeList) bool {
 	return slices.ContainsFunc(r.status.Unresponsive, func(id cluster.NodeID) bool { return !leaving.Has(id) }) &&
 		r.canSimulate && r.status.HasOutageIn(r.scenarios.AfterRemoval(leaving...))

@@ -79,8 +79,10 @@ func refusal(reason RestatectlReason, messages ...string) RestatectlPrediction {
 	return RestatectlPrediction{Accepts: new(false), Reason: reason, Refusals: analyze.OrEmpty(messages)}
 }
 
-// isRefusedAsMember reports whether restatectl takes node for an active metadata server. It ignores
-// which store the cluster uses, and the state of a node without the role, which then stays a voter.
+// isRefusedAsMember reports whether restatectl refuses to remove node because it regards the node
+// as an active metadata server. restatectl does not check which metadata store the cluster uses. It
+// also ignores the state of a node without the metadata-server role, so such a node stays a voter
+// after its removal.
 func isRefusedAsMember(node *snapshots.Node) bool {
 	return node.HasMemberState() && node.HasRole(cluster.RoleMetadataServer)
 }

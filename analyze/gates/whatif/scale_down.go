@@ -169,14 +169,16 @@ func (l *RoleLoss) isBlockedBy(blocker Blocker) bool {
 	})
 }
 
-// A workload is a container definition, with the names of its nodes.
+// A workload is a container definition in a compose file or Kubernetes manifest, with the names of
+// the nodes that it runs.
 type workload struct {
 	*serverconfig.Server
 	names serverconfig.NodeNames
 }
 
-// matchManifest sorts the registered nodes by what the workloads among servers do with them. Names
-// are matched and never ids, because pods get their ids in the order in which they join.
+// matchManifest classifies each registered node by whether the given servers of a manifest start
+// it, drop it, or are unrelated to it. It matches nodes by name and never by id, because pods get
+// their ids in the order in which they join.
 func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (match ManifestMatch, err error) {
 	workloads, err := workloadsOf(capture.ClusterName(), servers)
 	if err != nil {
@@ -207,7 +209,9 @@ func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (m
 	return match, nil
 }
 
-// compareRoles records the roles of node that server, which starts the node, does not give it.
+// compareRoles compares the roles of a registered node with those of the server that starts it in
+// the manifest. It adds the roles that the node would lose to m.LostRoles. If the server's roles
+// are not known, it adds the node to m.UnknownRoles.
 func (m *ManifestMatch) compareRoles(node *snapshots.Node, server *serverconfig.Server) {
 	roles, ok := server.Roles()
 	lost := slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool {
@@ -240,8 +244,9 @@ func workloadsOf(clusterName text.Untrusted, servers []*serverconfig.Server) (wo
 	return workloads, nil
 }
 
-// matchNode returns the server of the workload whose nodes are named like node, or nil, and whether
-// it starts node. It returns an error if the manifest is ambiguous, or describes another cluster.
+// matchNode finds the workload whose node names match the name of node. It returns that workload's
+// server, or nil if there is none, and whether the workload starts the node. It returns an error if
+// the manifest is ambiguous, or describes another cluster.
 func matchNode(node *snapshots.Node, workloads []workload) (owner *serverconfig.Server, isStarted bool, err error) {
 	for _, w := range workloads {
 		owns, starts := w.names.Match(string(node.Name))
