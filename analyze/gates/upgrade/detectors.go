@@ -265,7 +265,8 @@ func detectPendingMigration(capture *evidence.Capture) (found detection) {
 	return found
 }
 
-// detectPossibleServices applies to every cluster that is not known to have no services.
+// detectPossibleServices is the detector for hazards that may affect any service. It reports the
+// hazard unless the cluster is known to have no services.
 func detectPossibleServices(capture *evidence.Capture) (found detection) {
 	if !capture.HasNoSchema() {
 		found.add(text.Position{}, "the capture does not show whether a service depends on that")

@@ -28,8 +28,8 @@ var captureAgain = actions.List{
 	actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade."),
 }
 
-// isFailedEvidence reports whether gap is a required document whose request failed or returned
-// only a part.
+// isFailedEvidence reports whether gap is about a required document, and the request for that
+// document failed or returned only a partial result.
 func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 	// checkEvidence reports unreadable input separately. With KeyNotFound and CompactEncoding, the
 	// request did not fail: the metadata store gave a complete response.
@@ -53,8 +53,8 @@ func (e *evaluator) isRequired(kind documents.Kind) bool {
 	return canExist && slices.Contains(requiredDocuments, kind)
 }
 
-// checkEvidence reports as unknown that the capture could not be checked, or that it tried to
-// collect evidence and failed.
+// checkEvidence adds a finding of the class Unknown if the capture could not be checked, or if a
+// request for required evidence failed while the capture was taken.
 func (e *evaluator) checkEvidence() {
 	var failed detection
 	if unchecked := analyze.WhyClusterUnchecked(e.Snapshot); unchecked != nil {
@@ -80,8 +80,8 @@ func (e *evaluator) checkEvidence() {
 	})
 }
 
-// unreportedSettings finds the responsive nodes that have the table config, but no rows in the
-// result of its query.
+// unreportedSettings finds the responsive nodes that returned no rows for the SQL table "config",
+// although their release has that table.
 func (e *evaluator) unreportedSettings() (found detection) {
 	wasQueried := e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig)
 	if e.Document(documents.LiveConfig) == nil && !wasQueried {
@@ -114,7 +114,8 @@ func (e *evaluator) unreportedReplicas() (found detection) {
 	return found
 }
 
-// unreportedPartitionsByNode returns the replicas of each responsive worker that have no row.
+// unreportedPartitionsByNode returns, for each responsive worker, the partitions of which it should
+// have a replica, but for which it has no row in the SQL table partition_state.
 func (e *evaluator) unreportedPartitionsByNode() map[cluster.NodeID][]cluster.PartitionID {
 	byNode := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, epoch := range e.Epochs {
@@ -138,8 +139,9 @@ func (e *evaluator) unreportedPartitionsByNode() map[cluster.NodeID][]cluster.Pa
 	return byNode
 }
 
-// partitionsWithTooFewRows returns the partitions without a captured replica set that have fewer
-// rows than the replication requires.
+// partitionsWithTooFewRows returns the partitions for which the SQL table partition_state shows
+// fewer replicas than the replication requires. It considers only partitions whose replica set was
+// not captured.
 func (e *evaluator) partitionsWithTooFewRows() []cluster.PartitionID {
 	workers := 0
 	if e.Nodes != nil {

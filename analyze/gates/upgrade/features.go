@@ -35,8 +35,8 @@ func (u usage) String() string {
 	return fmt.Sprintf("the %s %s", u.kind, u.names[0])
 }
 
-// maxUsages limits the names of one kind that a report lists. It is far more than all known names,
-// so a capture that exceeds it still has unknown names among those listed.
+// maxUsages limits how many names of features, or of options, a report lists. It far exceeds the
+// number of known names, so a list that was cut at this limit still contains some unknown names.
 const maxUsages = 100
 
 // firstNames sorts the given names, removes duplicates, and returns at most the first maxUsages.
@@ -68,7 +68,8 @@ func featureUsage(kind compat.Kind, name string, found detection) usage {
 }
 
 // storageFeatureUsages returns a usage for each unknown storage feature, and one for each
-// combination of known ones, because their limit depends on the combination.
+// combination of known ones. Known features are combined because the releases that support them
+// depend on the combination.
 func (e *evaluator) storageFeatureUsages() (usages []usage) {
 	isKnown := func(name string) bool { return compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }
 	byStorage := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
@@ -94,8 +95,9 @@ func (e *evaluator) storageFeatureUsages() (usages []usage) {
 // declares reports whether the operator has listed name in Request.UsedFeatures.
 func (e *evaluator) declares(name string) bool { return slices.Contains(e.request.UsedFeatures, name) }
 
-// storageLimit returns the limit of the partition stores that have exactly the given features. If
-// the operator declares that no option ever migrated the stores, they were created that way.
+// storageLimit returns which releases can run on a partition store (the local database of a
+// replica) that has exactly the given features. If the operator declares that no option ever
+// migrated the stores, they are assumed to have been created with these features.
 func (e *evaluator) storageLimit(names []string) compat.Limit {
 	if e.declares(NoFeature) && e.mayBeNewStore(names) {
 		return compat.NewStoreLimit(names, e.newestEver)
@@ -103,8 +105,10 @@ func (e *evaluator) storageLimit(names []string) compat.Limit {
 	return compat.StorageLimit(names)
 }
 
-// mayBeNewStore reports whether a release that has run creates partition stores with exactly the
-// given features, and no option is known to be in use that migrates a store to one of them.
+// mayBeNewStore reports whether a partition store with exactly the given features may have been
+// created with them, instead of being migrated. That requires that a release which has run in the
+// cluster creates such stores. In addition, no option that migrates a store to one of these
+// features may be known to be in use.
 func (e *evaluator) mayBeNewStore(names []string) bool {
 	migrates := func(option string) bool {
 		return lists.Overlap(compat.OptionLimit(option, e.newestEver).Traces, names)
@@ -187,8 +191,8 @@ func (e *evaluator) usedOptions() map[string]detection {
 	return options
 }
 
-// hiddenOptionVariables returns the experimental options that environment variables set, and whose
-// values neither the running nodes nor the operator give.
+// hiddenOptionVariables returns the experimental options that environment variables set to an
+// unknown value: the running nodes do not report the value, and the operator has not declared it.
 func (e *evaluator) hiddenOptionVariables() []string {
 	hasAllSettings := e.IsFullyCaptured(documents.LiveConfig) &&
 		len(nodesWithoutLiveSettings(e.Capture, func(*snapshots.Node) bool { return true })) == 0
@@ -247,9 +251,10 @@ func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 	return usages
 }
 
-// isOptionIgnored reports whether the option name has no effect on the releases up to newest: only
-// later releases read it, or it is retired and has no known limit. A patch that is newer than all
-// known ones may read an option of a later release.
+// isOptionIgnored reports whether the named option has no effect on any release up to newest. That
+// is so if only later releases read it, or if it is retired and its limit is not known. In the
+// first case, all releases involved must be known patches, because a newer patch may already read
+// the option.
 func (e *evaluator) isOptionIgnored(name string, limit compat.Limit, newest cluster.Release) bool {
 	if isIntroducedAfter(name, newest) {
 		isKnownPatch := func(release cluster.Release) bool { return compat.JudgedAs(release) == release }
@@ -283,9 +288,9 @@ func (e *evaluator) hasFeature(name string) bool {
 	return slices.ContainsFunc(e.features, func(u usage) bool { return slices.Contains(u.names, name) })
 }
 
-// checkCompatibility requires that target is known to support every feature and experimental option
-// in use. newest is the newest release that will have run before target does. Findings are reported
-// under the rule id check.
+// checkCompatibility adds a finding for each feature or experimental option in use that the target
+// release is not known to support. The first argument is the rule id for these findings. newest is
+// the newest release that will have run before target does.
 func (e *evaluator) checkCompatibility(check string, target, newest cluster.Release) {
 	for _, used := range slices.Concat(e.features, e.optionUsages(newest)) {
 		if used.limit.IsKnown() {
@@ -356,8 +361,9 @@ func (u usage) hazardFor(target cluster.Release) *hazard {
 	return limitHazard
 }
 
-// reportUnsupported reports as a blocker that target does not support used. An option shares its
-// limit with the feature that it enables, so each limit is reported only once.
+// reportUnsupported adds a blocker which says that the target release does not support the given
+// feature or option. An option has the same compat.Limit as the feature that it enables, so only
+// one blocker is added for each limit.
 func (e *evaluator) reportUnsupported(check string, used usage, target cluster.Release) {
 	if slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == used.limit.ID }) {
 		return
@@ -369,7 +375,9 @@ func (e *evaluator) reportUnsupported(check string, used usage, target cluster.R
 	e.reportHazard(limitHazard, check, used.detection)
 }
 
-// reportAmbiguous reports as unknown that target runs on only some stores with the features used.
+// reportAmbiguous adds a finding of the class Unknown for storage features that the target release
+// supports only in some cases. Whether it does depends on the order in which the data was migrated,
+// which a capture does not show.
 func (e *evaluator) reportAmbiguous(check string, used usage, target cluster.Release) {
 	limitHazard := used.hazardFor(target)
 	limitHazard.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
@@ -383,8 +391,8 @@ func (e *evaluator) reportAmbiguous(check string, used usage, target cluster.Rel
 	e.reportUnknown(check, used.detection, limitHazard)
 }
 
-// checkOptionUpgrades blocks an upgrade to target that was measured to fail with an experimental
-// option that the cluster uses.
+// checkOptionUpgrades adds a blocker if the cluster uses an experimental option with which an
+// upgrade to target was measured to fail.
 func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 	options := e.usedOptions()
 	for _, name := range firstKeys(options) {
@@ -485,8 +493,8 @@ func (e *evaluator) listUncapturedUsages() {
 // An optionFilter selects experimental options.
 type optionFilter func(compat.KnownOption, compat.Limit) bool
 
-// listEarlierOptions lists as not checked the options that are not in use now, but that would be a
-// problem for target if they were ever enabled. isProblem reports that for one option.
+// listEarlierOptions adds an undecided finding that lists the options which are not in use now, but
+// would be a problem for target if they had ever been enabled. isProblem selects those options.
 func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isProblem optionFilter) {
 	if e.declares(NoFeature) {
 		return
@@ -509,8 +517,9 @@ func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isP
 	}
 }
 
-// mayPreventRollback reports whether option would prevent a rollback to target if it was ever
-// enabled, without the capture showing that.
+// mayPreventRollback reports whether option may prevent a rollback to target unnoticed: the option
+// would prevent the rollback if it had ever been enabled, and the capture would not show that it
+// was.
 func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.Limit, target cluster.Release) bool {
 	switch {
 	case option.Name == compactSchemaOption, option.Name == protocol7Option && !mayUseProtocol7(e.Capture):
@@ -524,7 +533,8 @@ func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.L
 	return limit.Support(target) != compat.Supported
 }
 
-// stayOn returns the action for a limit that only a newer target avoids.
+// stayOn returns the advice to stay on the given release or a newer one. It is for a hazard that
+// can be avoided only by choosing a newer target.
 func stayOn(oldest cluster.Release) actions.List {
 	release := strings.TrimSuffix(oldest.String(), ".0")
 	return actions.List{actions.ChooseRelease.Described("Stay on {} or newer.", release)}

@@ -93,12 +93,13 @@ func newFinding(rule, id, title string) Finding {
 // for each other reason that the rules give.
 const undecidedRulesID = "rules"
 
-// repeatsStep reports whether the numbered steps of the report say all that f does.
+// repeatsStep reports whether printing f would only repeat the numbered steps of the report.
 func (f *Finding) repeatsStep() bool {
 	return f.hazard.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0
 }
 
-// isWeakness reports whether f is a rule's finding that the change does not make worse.
+// isWeakness reports whether f comes from a lint rule, and is about a problem despite which a
+// rolling restart is safe. Its repair is then not part of the change.
 func (f *Finding) isWeakness() bool { return f.Gate == "" && f.isOptional }
 
 // preventsGo reports whether f is a blocker or an unknown.

@@ -70,8 +70,9 @@ var enableVqueues = actions.Action{
 	Warning: message.New("Do not start Restate 1.7 without this setting. `whatif` does not check it."),
 }
 
-// checkVqueues replaces enableVqueues while no partition is known to have migrated. A node
-// on 1.8 migrates each partition that it comes to lead, so that can change until it has stopped.
+// checkVqueues is the action that a rollback uses instead of enableVqueues if no partition is known
+// to have migrated to vqueues. The operator has to check again after stopping each node, because a
+// node on 1.8 migrates each partition that it comes to lead.
 var checkVqueues = actions.Action{
 	Kind: actions.CheckVqueues,
 	Do: message.New("Whenever you have stopped a node that ran 1.8, keep it stopped while you check whether " +

@@ -63,8 +63,9 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	e.reportUnknown(noRollbackID, undecided, replayHazard)
 }
 
-// detectRulesInLogs returns the evidence that the logs certainly contain concurrency rules, and the
-// evidence that they may. id is the name under which the operator declares that rules were set.
+// detectRulesInLogs looks for concurrency rules that are still stored in the cluster's logs. The
+// first result is the evidence that some log certainly contains such rules, and the second that
+// some log may. id is the value of --uses with which the operator declares that rules were set.
 func (e *evaluator) detectRulesInLogs(id string) (untrimmed, undecided detection) {
 	version, at := newestRuleBook(e.Capture)
 	switch {

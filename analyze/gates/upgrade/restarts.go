@@ -64,8 +64,9 @@ func (e *evaluator) planRestarts(target cluster.Release) Restarts {
 	return restarts
 }
 
-// upgradeRank orders the nodes of one release so that lastRole is upgraded after the workers, as
-// far as possible.
+// upgradeRank returns the sort key for the restarts of nodes that run the same release. Nodes
+// without the given role come first, then workers that have the role, and then the other nodes that
+// have it. So the role is upgraded after the workers, as far as possible.
 func upgradeRank(n Node, lastRole cluster.Role) int {
 	switch {
 	case !n.node.HasRole(lastRole):
@@ -76,8 +77,9 @@ func upgradeRank(n Node, lastRole cluster.Role) int {
 	return 2
 }
 
-// lastRole returns the role that causes a known fault on the way to target if it runs a newer
-// release than the workers, or "" if there is none.
+// lastRole returns the role whose nodes should be upgraded last on the way to target, or "" if
+// there is none. A node with that role triggers a known fault if it runs a newer release than the
+// workers.
 func (r Restarts) lastRole(target cluster.Release) cluster.Role {
 	for _, fault := range knownfaults.OfMixedReleases() {
 		if fault.BesideRole != cluster.RoleWorker && len(r.exposedWorkers(fault, target)) > 0 {
@@ -188,8 +190,9 @@ func (e *evaluator) checkFaultsOfMixedReleases(
 	return faults
 }
 
-// warnOfFault adds a warning of a fault of the affected release, unless the report has one for a
-// fault with the same id. observed is what exposes the cluster. workaround may be empty.
+// warnOfFault adds a warning that the given release has a known fault, unless the report already
+// warns of a fault with the same id. observed describes what exposes the cluster to the fault.
+// workaround may be empty.
 func (e *evaluator) warnOfFault(
 	fault *knownfaults.Fault, affected cluster.Release, observed string, workaround actions.List,
 ) {
@@ -208,8 +211,9 @@ func (e *evaluator) warnOfFault(
 	e.report.add(Warning, item)
 }
 
-// exposure returns the property of the cluster that makes fault relevant, or "" if the capture
-// shows none. missing are the documents that might show one.
+// exposure describes the property of the cluster that exposes it to the given known fault, or
+// returns "" if the capture shows no such property. The second result lists the missing documents
+// that might show one.
 func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing []documents.Kind) {
 	if fault.Exposure == nil {
 		return "every cluster is exposed", nil
