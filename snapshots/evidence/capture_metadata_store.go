@@ -100,9 +100,9 @@ func (c *Capture) identifyMetadataStore() MetadataStore {
 	return MetadataStore{MayBeExternal: len(servers) > 0 && lists.All(servers, hasUnreadRoles)}
 }
 
-// storeRespondedWithout reports whether the metadata store responded although none of members ran
-// a metadata server: each lacks the role, or refused connections before the last read of the store
-// and was never seen running.
+// storeRespondedWithout reports whether the metadata store responded although none of the given
+// nodes ran a metadata server. A node ran none if it lacks the metadata-server role. It also ran
+// none if it refused connections before the last read of the store, and was never seen running.
 func (c *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
 	if !c.Record.MetadataStoreResponded() || !c.IsFullyCaptured(documents.NodesConfig) {
 		return false
@@ -119,7 +119,8 @@ func (c *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
 	})
 }
 
-// copiedStoreType returns the type of the external store of which the capture has a copy, or "".
+// copiedStoreType returns Etcd or ObjectStore if the capture contains a copy of such an external
+// metadata store, and otherwise "".
 func (c *Capture) copiedStoreType() ExternalStoreType {
 	for _, store := range c.Stores {
 		if store.IsEtcd() {
@@ -152,9 +153,10 @@ func (c *Capture) ConfiguredStoreType() ExternalStoreType {
 // document's JSON without white space. Schema registries of about 1 MB had a ratio of 0.85 to 0.90
 // (Restate 1.7.12 and 1.8.1).
 //
-// The estimate includes what follows document up to the next document, because redaction pads a
-// file to its original size. It reads that part again, unless the file shows that the size is below
-// atLeast. The result is then an upper bound.
+// The estimate includes the text between this document and the next one in the file, because
+// redaction pads a file to its original size. Measuring that text requires reading it again. If the
+// document and that text together have fewer than atLeast bytes, StoredSize skips the read and
+// returns an upper bound that includes white space.
 func (c *Capture) StoredSize(document *documents.Document, atLeast int64) (size int64, exact bool) {
 	if size, ok := c.sizeInCopiedStore(document); ok {
 		return size, true
@@ -175,7 +177,8 @@ func (c *Capture) StoredSize(document *documents.Document, atLeast int64) (size 
 	return size * 7 / 8, false
 }
 
-// sizeInCopiedStore returns the size in bytes of document, if a store of the capture has it.
+// sizeInCopiedStore returns the size in bytes that the document has in a captured copy of the
+// metadata store. ok is false if no copy contains this version of the document.
 func (c *Capture) sizeInCopiedStore(document *documents.Document) (size int64, ok bool) {
 	for _, store := range c.Stores {
 		for _, value := range store.Values {

@@ -58,8 +58,8 @@ type resultReader struct {
 const rowSniffSize = 4 << 10
 
 // nextHasAnyField reports whether the scanner's next value is an object with one of the named
-// fields in its first rowSniffSize bytes. A damaged object ends with the line of its first syntax
-// error, because gjson would otherwise find the fields of the values that follow it.
+// fields in its first rowSniffSize bytes. If the object has a syntax error, fields on later lines
+// are ignored, because gjson would otherwise find fields that belong to the following values.
 func nextHasAnyField(scanner *text.Scanner, names ...string) bool {
 	c, _ := scanner.Peek()
 	head := scanner.Lookahead(rowSniffSize)
@@ -146,9 +146,9 @@ func (r *resultReader) scanRow(number int) error {
 	return err
 }
 
-// addRow adds the current row to the result for its table, and returns that result. The parameter
-// result is that of the previous row, or nil. known is false if the row belongs to no known table
-// and result is nil.
+// addRow adds the current row to the queryResult of its table, and returns that queryResult. The
+// argument result is what addRow returned for the previous row, or nil. A row of an unknown table
+// is skipped; known is then false if the argument result is nil.
 func (r *resultReader) addRow(result *queryResult, start int64) (current *queryResult, known bool) {
 	locate := func(reason string) string {
 		return fmt.Sprintf("row %d (byte %d): %s", r.cells.number, r.cells.offset, reason)
@@ -182,8 +182,9 @@ func (r *resultReader) addRow(result *queryResult, start int64) (current *queryR
 	return result, true
 }
 
-// resultFor returns the result for table in the current source, which it creates at the byte offset
-// start if needed. It attributes the errors of the rows that were not identified to that result.
+// resultFor returns the queryResult for the given table in the current source. If there is none
+// yet, it creates one that begins at the byte offset start. It also moves r.unattributedErrors, the
+// errors of earlier rows whose table was unknown, to that result.
 func (r *resultReader) resultFor(table *tableSpec, start int64) *queryResult {
 	i := slices.IndexFunc(r.results, func(known *queryResult) bool {
 		return known.table == table && known.Source == r.source
@@ -202,8 +203,8 @@ func (r *resultReader) resultFor(table *tableSpec, start int64) *queryResult {
 	return r.results[i]
 }
 
-// addMissingTables copies the tables nodes, partition_state and loglet_workers from other, unless r
-// already has them.
+// addMissingTables copies the SQL tables "nodes", "partition_state" and "loglet_workers" from the
+// given reader into r. It skips each table that r already has.
 func (r *resultReader) addMissingTables(other *resultReader) {
 	for _, result := range other.results {
 		if slices.ContainsFunc(r.results, func(known *queryResult) bool { return known.table == result.table }) {

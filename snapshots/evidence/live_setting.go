@@ -137,8 +137,8 @@ const (
 // starts without data. The setting is true by default.
 const SettingAutoProvision = "auto-provision"
 
-// SettingDisableScheduler is the key of the maintenance option that keeps the partitions that a
-// node leads from running invocations (since Restate 1.7.6).
+// SettingDisableScheduler is the key of a maintenance option (since Restate 1.7.6). If it is set on
+// a node, no invocations run in the partitions that this node leads.
 const SettingDisableScheduler = "worker.disable-scheduler"
 
 // SettingLogServerReadOnly makes a log server reject writes. Its storage state stays read-write, so
@@ -171,9 +171,9 @@ func (l *LiveState) MinUintSetting(key string) uint64 {
 	return slices.Min(values)
 }
 
-// MaxDurationSetting returns the largest value of the duration setting key (such as "1m 30s") on
-// any node, or 0 if no node sets it. ok is false if a value cannot be parsed. The receiver may be
-// nil.
+// MaxDurationSetting returns the largest value that any node has for the setting with the given
+// key, or 0 if no node sets it. The values must be durations such as "1m 30s"; ok is false if one
+// cannot be parsed. The receiver may be nil.
 func (l *LiveState) MaxDurationSetting(key string) (longest time.Duration, ok bool) {
 	for _, setting := range l.EnabledSettings(key) {
 		value, ok := serverconfig.ParseDuration(cmp.Or(setting.Value, "0s"))

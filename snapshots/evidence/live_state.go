@@ -56,8 +56,9 @@ func newLiveState() *LiveState {
 	}
 }
 
-// recordReport advances l.Time to a partition processor's report time, and returns how long the
-// processor had applied no record by then. It returns 0 if either time is unknown.
+// recordReport takes the time at which a partition processor reported its status, and the time at
+// which it last applied a record. It advances l.Time to the first if that is later, and returns the
+// difference: how long the processor had been idle. It returns 0 if either time is unknown.
 func (l *LiveState) recordReport(reported, applied time.Time) time.Duration {
 	if reported.After(l.Time) {
 		l.Time = reported
@@ -150,8 +151,8 @@ func (p *ProcessorStatus) NewestMode() cluster.ProcessorMode {
 // does not contain.
 func (p *ProcessorStatus) IsAheadOfLog() bool { return p.BrokenReason == "ahead_of_log" }
 
-// A flush counts as recent while the processor is still applying records, and has applied few
-// since.
+// A partition processor counts as having just flushed its database if it has applied fewer than
+// maxRecordsSinceFlush records since the flush, and has been idle for less than maxIdleSinceFlush.
 const (
 	maxRecordsSinceFlush = 100
 	maxIdleSinceFlush    = 3 * time.Second
@@ -235,10 +236,12 @@ func (l *LiveState) lastRecordLSN(log *snapshots.Log) (last cluster.LSN) {
 	return last
 }
 
-// StalledLeader returns the leader of partition id and its backlog in records if the leader has
-// stopped applying records, and otherwise nil and 0. log is the partition's log, or nil if unknown.
-// It uses a single sample, in which a busy leader can lag by a few hundred records, so it misses a
-// short backlog. Progress.OfLeader does not. The receiver may be nil.
+// StalledLeader returns the leader of the given partition and its backlog in records, if the leader
+// has stopped applying records. Otherwise it returns nil and 0. log is the partition's log, or nil
+// if unknown. The receiver may be nil.
+//
+// StalledLeader looks at a single reading, in which even a working leader can lag by a few hundred
+// records. It therefore misses a stall with a short backlog, which Progress.OfLeader can detect.
 func (l *LiveState) StalledLeader(
 	id cluster.PartitionID, log *snapshots.Log,
 ) (leader *ProcessorStatus, backlog cluster.LSN) {
@@ -273,11 +276,13 @@ func (l *LiveState) Backlog(processor *ProcessorStatus, log *snapshots.Log) (bac
 
 // The thresholds of StalledLeader and Backlog, in records.
 const (
-	// minLagBehindReplicas and minBacklogInLog show that a leader has work. The second is higher,
-	// because log servers are queried a few seconds after processors, and have newer records.
+	// A leader has records to apply if it lags at least minLagBehindReplicas records behind another
+	// replica, or at least minBacklogInLog behind the log servers. The second limit is higher, because
+	// log servers are queried a few seconds after processors, and so have newer records.
 	minLagBehindReplicas = 10
 	minBacklogInLog      = 1_000
-	// stalledBacklog counts as a stall even if the leader is not idle.
+	// stalledBacklog is the backlog, in records, from which a leader counts as stalled even if it is
+	// not idle.
 	stalledBacklog = 100_000
 )
 
@@ -363,10 +368,12 @@ func elementPointers[T any](rows []T) (list []*T) {
 // must not modify them.
 func (l *LiveState) NodeObservations() []Observation { return l.observations }
 
-// collectObservations returns the liveness observations in the table nodes. It must run before
-// finalize, which keeps only one row per node. `restate-lint capture` queries every node first and
-// one node again at the end, so rows without an observer are marked AtCaptureEnd if others have
-// one.
+// collectObservations returns the liveness observations in the SQL table "nodes". It must run
+// before finalize, which keeps only one row per node.
+//
+// `restate-lint capture` first asks every node for this table, and labels those rows with their
+// observer. At the end it asks one node again, without a label. So if labeled rows exist, the
+// unlabeled ones are marked AtCaptureEnd.
 func (l *LiveState) collectObservations() Observations {
 	probedEarlier := len(l.observations) > 0
 	for _, n := range l.Nodes {
@@ -477,10 +484,13 @@ func (w *LogletWorker) SourceLabel() string {
 // first retries are only milliseconds apart.
 const minBackoffSilence = 3 * time.Second
 
-// SequencerInBackoff reports whether the sequencer of log is waiting to retry a record that missed
-// its write quorum. After an outage the backoff lasts a minute, and blocks all other appends to the
-// log. standalone is set if the sequencer's node runs no log server. isWriteQuorum reports whether
-// the nodes selected by its argument form a write quorum. The receiver may be nil.
+// SequencerInBackoff reports whether the log's sequencer (the node that orders its appends) is
+// waiting to retry a record that too few log servers have stored. After an outage this wait lasts a
+// minute, and blocks all other appends to the log.
+//
+// The caller sets standalone if the sequencer's node runs no log server. isWriteQuorum must report
+// whether the nodes for which its argument returns true form a write quorum. The receiver may be
+// nil.
 func (l *LiveState) SequencerInBackoff(
 	log *snapshots.Log, standalone bool, isWriteQuorum func(has func(cluster.NodeID) bool) bool,
 ) bool {

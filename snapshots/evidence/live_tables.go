@@ -245,8 +245,9 @@ func (l *LiveState) recordVersion(kind documents.Kind, row *rowCells, version cl
 	}
 }
 
-// cachedTableFor returns the accumulator for the query result that the row belongs to, creating it
-// if needed, and counts the row.
+// cachedTableFor returns the CachedTable that collects the rows of the query to which row belongs,
+// creating it if needed. It raises that table's Version to at least the given one, and counts the
+// row toward maxRows.
 func (l *LiveState) cachedTableFor(row *rowCells, version cluster.Version) *snapshots.CachedTable {
 	table := l.cachedResults[row.document]
 	if table == nil {
@@ -264,7 +265,9 @@ type resultColumn struct {
 	name   string
 }
 
-// requireColumns records that the row has values in the named columns if the query selected them.
+// requireColumns declares that the row's query result can stand in for a metadata document only if
+// the query selected the named columns. It records in l.isSelected whether any row so far had each
+// column. See mirroringTables.
 func (l *LiveState) requireColumns(row *rowCells, names ...string) {
 	for _, name := range names {
 		column := resultColumn{row.document, name}

@@ -125,8 +125,10 @@ func (p *Progress) finalize() *Progress {
 	return p
 }
 
-// CompleteObservers returns the nodes that took at least two samples of leaders, in ascending
-// order. With withTails, a sample must also have the tails of loglets. An unknown observer is 0.
+// CompleteObservers returns, in ascending order, the observers (the nodes that served the queries)
+// with at least two samples that show a partition leader. If withTails is true, at least one of the
+// observer's samples must also contain the tails of loglets. An observer whose id is unknown is
+// returned as 0.
 func (p *Progress) CompleteObservers(withTails bool) (observers []cluster.NodeID) {
 	if p == nil {
 		return nil
@@ -195,8 +197,9 @@ func (c *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 	return result
 }
 
-// splitByLeader returns the samples of one observer that show a leader of partition id, in order of
-// time, and split at each change of leader: another process, or the same one in another epoch.
+// splitByLeader groups the samples of one observer into terms, in order of time. A term is a run of
+// samples in which the same process leads the given partition in the same leader epoch. Samples
+// that show no leader of the partition are omitted.
 func splitByLeader(samples map[uint8]*progressSample, id cluster.PartitionID) (terms [][]*progressSample) {
 	var previous leaderSample
 	for _, number := range slices.Sorted(maps.Keys(samples)) {
@@ -252,10 +255,13 @@ const minSampleInterval = 3 * time.Second
 // healthy cluster of Restate 1.8.1, they were up to 1.4 s old.
 const minStallTime = time.Second
 
-// OfLeader compares the samples of the leader of partition id, whose log is log or nil if unknown.
-// It uses the observers for which isTrusted is true. Observers lag by different amounts, so it
-// compares only samples of the same observer, and only those of the newest leader epoch: a change
-// of leader appends records even if no request succeeds.
+// OfLeader compares two samples of the given partition's leader, to show whether it applies
+// records. log is the partition's log, or nil if unknown. Only observers for which isTrusted is
+// true count.
+//
+// Both samples must come from the same observer, because observers lag by different amounts. Both
+// must also belong to the newest leader epoch, because a change of leader appends records even if
+// no request succeeds.
 func (p *Progress) OfLeader(
 	id cluster.PartitionID, log *snapshots.Log, isTrusted func(observer cluster.NodeID) bool,
 ) (result LeaderProgress) {
@@ -279,8 +285,9 @@ func (p *Progress) OfLeader(
 	return result
 }
 
-// progressDuring compares the last usable sample of one leader of partition id with the last one
-// that is minSampleInterval older.
+// progressDuring returns the progress of a partition's leader during one term (see splitByLeader).
+// It compares the last sample with the newest one that is at least minSampleInterval older. Samples
+// without a time or an applied LSN are ignored.
 func progressDuring(term []*progressSample, id cluster.PartitionID, log *snapshots.Log) LeaderProgress {
 	var later *progressSample
 	for _, sample := range slices.Backward(term) {
@@ -419,8 +426,8 @@ func (s *progressSample) addReplica(id cluster.PartitionID, replica replicaSampl
 }
 
 // showsVacancy reports whether the sample proves that the given partition has no leader. The
-// parameter leader is the node that led the partition at another time. That node must have rows in
-// the sample, or the row of its replica may just be missing.
+// argument leader is the node that led the partition at another time. The sample proves nothing
+// unless it has some row from that node, because the leader's row might otherwise just be missing.
 func (s *progressSample) showsVacancy(id cluster.PartitionID, leader cluster.NodeID) bool {
 	_, hasLeader := s.leaders[id]
 	return !hasLeader && s.reporters[leader]
@@ -433,8 +440,9 @@ type replicaID struct {
 }
 
 // PaceOf returns whether the given node's replica of the given partition keeps up with its leader.
-// It uses only the samples of the observers for which isTrusted returns true. For PaceBehind, lag
-// is the number of records that the replica lacked in the last sample. It is 0 otherwise.
+// It uses only the samples of the observers for which isTrusted returns true. If the result is
+// PaceBehind, lag is the number of records that the replica lacked in the last sample. Otherwise
+// lag is 0.
 func (c *Capture) PaceOf(
 	id cluster.PartitionID, node cluster.NodeID, isTrusted func(observer cluster.NodeID) bool,
 ) (pace Pace, lag cluster.LSN) {

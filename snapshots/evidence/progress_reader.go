@@ -64,9 +64,9 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	return true
 }
 
-// addReplicaRow adds the status in row to the sample, as that of the given node's replica of the
-// given partition. A row without the column effective_mode counts as a leader, because it comes
-// from a query that selected only leaders.
+// addReplicaRow adds one replica's status to the sample. The row describes the replica of partition
+// id that runs on the given node. A row without the column effective_mode counts as a leader,
+// because it comes from a query that selected only leaders.
 func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.GenerationalNodeID, row *rowCells) {
 	applied := text.Uint[cluster.LSN](row.Cell("applied_log_lsn"))
 	mode := cluster.ProcessorMode(row.Cell("effective_mode").LowerWord())
@@ -87,8 +87,8 @@ func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.Gene
 }
 
 // adoptProgressSamples updates each entry of l.Processors with the newer data in the progress
-// samples. It records the mode that NewestMode returns and, for a processor that was sampled as the
-// leader, its applied and archived LSNs.
+// samples. It stores the processor's newest mode, for NewestMode. If the processor was the leader
+// in some sample, it also stores the applied and archived LSNs from those samples.
 func (l *LiveState) adoptProgressSamples() {
 	var samples []*progressSample // in a fixed order, which breaks ties
 	for _, series := range lists.SortedEntries(l.progress.series) {
@@ -116,10 +116,12 @@ func (l *LiveState) adoptProgressSamples() {
 	}
 }
 
-// adoptSamples sets the fields that come from samples of the processor, of which there must be at
-// least one. It also raises ArchivedLSN: statuses are cached for seconds, so the table
-// partition_state can miss a snapshot although loglet_workers already shows the trim that followed
-// it (seen with Restate 1.8.1).
+// adoptSamples sets p.SampledLSN, p.EarlierArchivedLSN and p.ArchivedAfter from the progress
+// samples of this processor. There must be at least one sample.
+//
+// It also raises p.ArchivedLSN to the highest sampled value. Statuses are cached for seconds, so
+// the table partition_state can miss a snapshot although loglet_workers already shows the trim that
+// followed it (seen with Restate 1.8.1).
 func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
 	last := slices.MaxFunc(samples, func(a, b leaderSample) int { return a.reported.Compare(b.reported) }).reported
 	ownRow := leaderSample{reported: p.ReportTime, archived: p.ArchivedLSN}

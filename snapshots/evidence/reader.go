@@ -47,8 +47,8 @@ func (r *Reader) reset(name string) {
 	r.hasDump, r.nearbyTables = false, nil
 }
 
-// ListInputs makes r record in Snapshot.Inputs what it finds in each file. Call it before the first
-// read, for a capture of loose files.
+// ListInputs makes r record in Snapshot.Inputs what it finds in each file. It is meant for files
+// that the user passed one by one, instead of a directory. Call it before the first read.
 func (r *Reader) ListInputs() { r.listsInputs = true }
 
 // ReadMounts reads the configuration files that the compose files refer to and that have not been
@@ -119,8 +119,9 @@ func (r *Reader) AddRepositoryCopies(listing []byte) {
 	}
 }
 
-// ReadStores adds the values of the stores in found as documents, as if they had been exported from
-// the running cluster. The stores in described are only recorded, because their documents exist as
+// ReadStores adds stores (copied databases or buckets) to the capture. For each store in the first
+// list, it reads the values as documents, as if they had been exported from the running cluster. It
+// does not read the values of the stores in the second list, because their documents exist as
 // separate files. The read errors of all stores become gaps.
 func (r *Reader) ReadStores(found, described []*stores.Store) {
 	capture := r.capture
@@ -152,7 +153,8 @@ func (r *Reader) addKeyGap(key string, source text.Untrusted, cause documents.Ga
 	r.metadata.AddGap(gap)
 }
 
-// readStoreValues converts each value of store to JSON and reads it as a document.
+// readStoreValues converts each value in a copy of the metadata store to JSON, and reads it as a
+// document. It records a gap for a value that cannot be converted.
 func (r *Reader) readStoreValues(store *stores.Store) {
 	for _, value := range store.Values {
 		name := cmp.Or(value.File, r.capture.StoreValueName(store, value.Key))
@@ -169,8 +171,9 @@ func (r *Reader) readStoreValues(store *stores.Store) {
 	}
 }
 
-// readLogStores reads the loglets in copied log stores as if they were rows of the table
-// loglet_workers, and gives the resulting documents the kind LogStore.
+// readLogStores reads the loglets in the copied databases of log servers, as if they were rows of
+// the SQL table loglet_workers. It gives the resulting documents the kind LogStore, which
+// distinguishes them from the reports of running servers.
 func (r *Reader) readLogStores() {
 	capture := r.capture
 	for _, store := range capture.Stores {

@@ -139,8 +139,8 @@ var scriptListingPattern = text.LazyRegexp(`^snapshots/[^/]+\.txt$`)
 // judgeScriptListings marks the capture script's listings of the snapshot repository as complete or
 // as partial. Only a complete listing proves that an unlisted file does not exist.
 //
-// The listings are partial if one of the commands failed. They are complete if all commands asked
-// for every file and ended without an error, and the input contains each output undamaged.
+// The listings are partial if a listing command failed. They are complete if every listing command
+// asked for all files and ended without an error, and its output is undamaged in the input.
 // Otherwise they are left unmarked, because they may have been filtered.
 func (c *Capture) judgeScriptListings() {
 	if c.Record == nil {
@@ -163,8 +163,10 @@ func (c *Capture) judgeScriptListings() {
 
 // doubtLooseNulls sets Gap.MayBeMistyped for each export of nodes_config, bifrost_config or
 // partition_table that contains only null. restatectl prints null for a mistyped key as well as for
-// a missing document. The null is trusted only if the capture record lists the request, or if it
-// comes from a completely read store.
+// a missing document.
+//
+// The flag is not set if the capture record lists the request for the document, or if the gap comes
+// from a copy of the metadata store that was read completely.
 func (c *Capture) doubtLooseNulls() {
 	required := []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 	store := c.completeStoreName()
@@ -178,7 +180,8 @@ func (c *Capture) doubtLooseNulls() {
 	}
 }
 
-// completeStoreName returns the name of the first store that was read completely, or "".
+// completeStoreName returns the name of the first store (a copied database or bucket) that was read
+// completely, or "" if there is none.
 func (c *Capture) completeStoreName() text.Untrusted {
 	if store := lists.FindFirst(c.Stores, (*stores.Store).IsComplete); store != nil {
 		return c.StoreName(store)
@@ -219,15 +222,17 @@ func (c *Capture) describeOrigin() {
 }
 
 // isBucketWithEpochs reports whether store is a copy of a bucket that contains epoch metadata. Such
-// a copy should also contain the partition table: it was not limited to the nodes and the logs, and
-// epoch metadata proves that the cluster has had a partition table.
+// a copy should also contain the partition table. The epoch metadata proves both that the cluster
+// has had a partition table, and that more was copied than the nodes configuration and the log
+// metadata.
 func isBucketWithEpochs(store *stores.Store) bool {
 	return store.Kind == stores.ObjectStore && slices.ContainsFunc(store.Values, func(value stores.Value) bool {
 		return documents.KindOf(value.Key) == documents.EpochMetadata
 	})
 }
 
-// setTrimPoints gives each log the trim point that the log servers report.
+// setTrimPoints sets the field TrimPoint of each log, in the stored and in the cached log metadata,
+// to the highest trim point that the log servers report.
 func (c *Capture) setTrimPoints() {
 	for _, logs := range []*snapshots.Logs{c.Logs, c.Cached.Logs} {
 		for log := range logs.All() {
@@ -281,9 +286,9 @@ func hasCompactSchema(store *stores.Store) bool {
 	})
 }
 
-// excuseEmptyFiles keeps files that are empty because a command had no output from counting as
-// damaged. In a manual capture, an unresponsive metadata store leaves empty files, and so does
-// listing an empty bucket.
+// excuseEmptyFiles adjusts c.Gaps so that a file does not count as damaged if it is empty only
+// because its command printed nothing. In a capture taken by hand, that happens when the metadata
+// store does not respond, and when an empty bucket is listed.
 func (c *Capture) excuseEmptyFiles() {
 	empty := func(kind documents.Kind) bool {
 		return slices.ContainsFunc(c.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
@@ -308,8 +313,9 @@ func (c *Capture) excuseEmptyFiles() {
 	}
 }
 
-// excuseUnsupportedFiles removes the gaps that report damage in a file that was cut off by a limit
-// of restate-lint, such as the extraction limit of its archive.
+// excuseUnsupportedFiles keeps a file from counting as damaged if restate-lint itself cut it off,
+// for example at the size limit for extracting an archive. It removes the gaps that report such
+// damage.
 func (c *Capture) excuseUnsupportedFiles() {
 	unsupported := make(map[text.Untrusted]bool)
 	for _, gap := range c.Gaps {
@@ -334,7 +340,7 @@ var (
 		"member", "standby", "local", "starting", "startingup", "provisioning", "awaitingprovisioning",
 		"unknown", "n/a", "-", "err!", // restatectl got no status
 	}
-	// knownChoices has the values of the settings on which the diagnosis depends.
+	// knownChoices maps the settings on which the diagnosis depends to their known values.
 	knownChoices = map[string][]string{
 		SettingMetadataClientType: {"replicated", "embedded", string(Etcd), string(ObjectStore), string(DynamoDB)},
 		SettingDurabilityMode: {

@@ -63,7 +63,8 @@ func rejectFile(file *inputFile, reason string) decoder {
 	return func(r *Reader) { r.addFileGap(file, reason) }
 }
 
-// textDecoder returns a decoder for a text format that calls add, and records a truncated file.
+// textDecoder wraps add, the decoder of a text format. The returned decoder calls add, and then
+// records a gap if the file is truncated in its last line.
 func textDecoder(file *inputFile, add decoder) decoder {
 	return func(r *Reader) {
 		add(r)
@@ -113,8 +114,10 @@ func detectCaptureRecord(file *inputFile) decoder {
 	}
 }
 
-// detectServerLog detects the log of a Restate server. restatectl logs in the same format, so the
-// file may also have its output.
+// detectServerLog detects the log of a Restate server. restatectl writes its own log lines in the
+// same format, so the file may really be saved output of restatectl. If the user passed the file
+// explicitly, or it is named like a document, the decoder therefore searches it for such output
+// too.
 func detectServerLog(file *inputFile) decoder {
 	name := string(file.Name)
 	if !file.isServerLog() {
@@ -165,7 +168,8 @@ func detectServerConfig(file *inputFile) decoder {
 	})
 }
 
-// detectTranscript detects text that has documents, query results or tables of restatectl.
+// detectTranscript detects a text, such as a saved terminal session, that contains output of
+// restatectl: documents, query results or tables.
 func detectTranscript(file *inputFile) decoder {
 	if !file.mayBeText() && !file.hasQuerySummary() {
 		return nil

@@ -32,10 +32,12 @@ const (
 	NodeListFile
 	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
 	ListingFile
-	// OutputFile has another part of a capture, such as a SQL table or a failed export.
+	// OutputFile contains a part of a capture that fits none of the other classes, such as a SQL table
+	// or a failed export.
 	OutputFile
-	// ConfigFile configures or deploys a server. In a directory, it needs the extension of TOML or
-	// YAML; a configuration under another name is read with the compose file that mounts it.
+	// ConfigFile configures or deploys a server. A file that was found in a directory gets this class
+	// only if it has a TOML or YAML extension. A configuration with another name is read together with
+	// the compose file that mounts it.
 	ConfigFile
 	// LogFile is the log of a server.
 	LogFile

@@ -67,8 +67,8 @@ func IsUTF16(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
 }
 
-// resemblance returns the reason of a gap if source, an unrecognized file, looks like evidence in
-// an unsupported format, and otherwise "".
+// resemblance checks whether source, a file that was not recognized, looks like evidence in an
+// unsupported format. If so, it returns an explanation for Gap.Reason. Otherwise it returns "".
 func resemblance(source *text.Source) string {
 	head := repository.ListingHead(source.Head)
 	if !IsUTF16(head) {
@@ -94,7 +94,8 @@ func textResemblance(head []byte) string {
 	return ""
 }
 
-// missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.
+// missingLogsHint tells the user how to add the log metadata. It is shown instead of ExportHint if
+// the input lists the nodes, but contains no nodeset.
 const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, " +
 	"or take a full capture on a node with `restate-lint capture | sh > NEW-CAPTURE`"
 
@@ -190,13 +191,15 @@ func (f *inputFile) mayBeText() bool {
 	return !isJSONByName && !f.isJSON()
 }
 
-// hasQuerySummary reports whether the user named a query result that came through a terminal. Such
-// a file starts like JSON, but has restatectl's summary inside.
+// hasQuerySummary reports whether the user passed f explicitly, and its start contains the summary
+// line that `restatectl sql` prints to standard error. Such a file was copied from a terminal: it
+// starts like JSON, but the summary interrupts it.
 func (f *inputFile) hasQuerySummary() bool {
 	return f.named && bytes.Contains(f.Head(documents.SniffSize), []byte(pasted.QuerySummary))
 }
 
-// isServerLog reports whether the file starts like a server log, or is a .log file that has one.
+// isServerLog reports whether the file starts like a server log. In a file with the extension .log,
+// the server log may also begin later.
 func (f *inputFile) isServerLog() bool {
 	if f.isCapturedOutput() {
 		return false

@@ -130,7 +130,9 @@ func (r *Reader) readValue(file *inputFile, results *resultReader) (recognized b
 	return recognized, err
 }
 
-// readDocument is readValue for an object that is neither a row nor a status dump.
+// readDocument reads the scanner's next JSON object, which is neither a table row nor a status
+// dump. If the object is a metadata document or another document of Restate, readDocument adds it
+// to the capture and returns true.
 func (r *Reader) readDocument(file *inputFile, source *text.Source) (recognized bool, err error) {
 	document := snapshots.ReadDocument(&r.scanner, source, file.key)
 	file.hasNodesAndLogs = file.hasNodesAndLogs || document.HasNodesAndLogs()

@@ -58,17 +58,20 @@ type pastedValue struct {
 	isFiltered bool
 }
 
-// hasEvidence reports whether the text has anything that only restatectl prints, or an archive
-// that may have been a capture.
+// hasEvidence reports whether the search of the text found output of restatectl: a table, a warning
+// or a JSON value that is not empty. It is also true if the text is a corrupted archive, which may
+// have been a capture.
 func (t *transcript) hasEvidence() bool {
 	hasContent := func(value pastedValue) bool { return !value.isEmpty }
 	return t.isAlteredArchive || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
-// mayBeTranscript reports whether restatectl output that is embedded in other text in f counts as
-// an export. It is false for documentation, source code and configuration files, which may merely
-// quote an example, unless f.expected is set. JSON that is embedded in such a file is not read. Its
-// tables are still read, but do not make its folder a capture.
+// mayBeTranscript reports whether f may be a saved terminal session, so that the restatectl output
+// between its other text counts as an export. It is false for documentation, source code and
+// configuration files, unless f.expected is set, because they may merely quote an example.
+//
+// If it is false, JSON between the text is ignored. Tables are still read, but they do not make the
+// file's folder count as a capture.
 func (f *inputFile) mayBeTranscript() bool {
 	name := string(f.Name)
 	mayQuoteExamples := documents.IsMarkup(name) || documents.IsSourceCode(name) || hasConfigExtension(name)
@@ -189,8 +192,8 @@ func (t *transcript) searchString(source *text.Source, quoted []byte, offset, de
 	}
 }
 
-// identifyingWords holds a part of a field name for each kind of document, row and dump. It spares
-// other JSON the decoder.
+// identifyingWords are parts of field names, at least one of which occurs in each kind of document,
+// table row and status dump. JSON that contains none of them need not be decoded.
 var identifyingWords = []string{"version", "_id", "nodes", "logs", "partitions", "written_by"}
 
 // isRestateJSON reports whether value, which may be truncated, is a document, a status dump, or
@@ -258,8 +261,9 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 	}
 }
 
-// addPastedTables adds the facts and observations in the tables of found. It sets found.tooLarge if
-// not all facts are kept.
+// addPastedTables adds the restatectl tables in the given transcript to the capture: their nodes
+// and loglets to Capture.Pasted, and their liveness observations to Capture.Observations. It sets
+// found.tooLarge if there are more nodes or loglets than can be kept.
 func (r *Reader) addPastedTables(file *inputFile, found *transcript) {
 	capture := r.capture
 	documentBySource := make(map[*text.Source]*documents.Document)

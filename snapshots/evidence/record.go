@@ -215,9 +215,10 @@ func (rec *CaptureRecord) extractObservations(
 	return observations
 }
 
-// recordAbsentRows adds the nodes that restatectl's warnings name to request, and remembers the
-// first reason why each did not respond. Throttled does not count as a reason: for a few seconds
-// after a failed connection attempt, Restate reports only that it will not retry yet.
+// recordAbsentRows records in request the nodes whose rows are missing from its result, according
+// to restatectl's warnings. For each node that did not respond, it also stores the first reason in
+// rec.nodeFailures. Throttled does not count as a reason: for a few seconds after a failed
+// connection attempt, Restate reports only that it will not retry yet.
 func (rec *CaptureRecord) recordAbsentRows(request *Request, warnings []Observation) {
 	for _, warning := range warnings {
 		node := warning.Target.ID
@@ -264,7 +265,8 @@ const reasonStoreNotReached = "the capturing machine cannot connect to the adver
 const slowStoreLatency = 4 * time.Second
 
 // FirstWithLostEncoding returns the kind of the first document that a node could not decode because
-// its object lost the Content-Encoding header, or "". The receiver may be nil.
+// the document's object in the bucket has lost its Content-Encoding header. It returns "" if there
+// is none. The receiver may be nil.
 func (rec *CaptureRecord) FirstWithLostEncoding() documents.Kind {
 	if rec == nil {
 		return ""
@@ -413,8 +415,8 @@ func (rec *CaptureRecord) statusGaps(source text.Untrusted) []documents.Gap {
 	return nil
 }
 
-// unrequestedGaps returns a gap for each document that the capture did not request, because it
-// stops querying a store that is unresponsive or out of reach.
+// unrequestedGaps returns a gap for each expected document that the capture script never requested,
+// because it had given up on a metadata store that was unresponsive or out of reach.
 func (rec *CaptureRecord) unrequestedGaps(source text.Untrusted) (gaps []documents.Gap) {
 	unresponsive := rec.MetadataStoreUnresponsive()
 	for _, kind := range documents.ExpectedKinds {
@@ -436,9 +438,9 @@ func (rec *CaptureRecord) unrequestedGaps(source text.Untrusted) (gaps []documen
 	return gaps
 }
 
-// FinalVersion returns the version of a document that the store held after all SQL queries had
-// ended, or 0 if it lacked the key. reread is false if the capture did not read the version again.
-// The receiver may be nil.
+// FinalVersion returns the version that the document with the given key had in the metadata store
+// after all SQL queries had ended, or 0 if the key did not exist. reread is false if the capture
+// did not read the version again. The receiver may be nil.
 func (rec *CaptureRecord) FinalVersion(key string) (version cluster.Version, reread bool) {
 	if rec != nil {
 		version, reread = rec.finalVersions[key]
@@ -446,8 +448,8 @@ func (rec *CaptureRecord) FinalVersion(key string) (version cluster.Version, rer
 	return version, reread
 }
 
-// IsFinalVersionLost reports whether the capture tried to read the version of the document key
-// again at its end, and got none. The receiver may be nil.
+// IsFinalVersionLost reports whether the capture script tried to read the document with the given
+// key again at the end of its run, and got no version. The receiver may be nil.
 func (rec *CaptureRecord) IsFinalVersionLost(key string) bool {
 	return rec != nil && slices.Contains(rec.failedRereads, key)
 }

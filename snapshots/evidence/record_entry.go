@@ -59,9 +59,9 @@ func (e *recordEntry) latency() time.Duration {
 	return time.Duration(min(e.seconds.Uint(), 3600)) * time.Second
 }
 
-// selectsAllReplicas reports whether the query for a progress sample asked for all replicas. It is
-// false for a query that failed because the server's release lacks a column, since no retry would
-// succeed.
+// selectsAllReplicas reports whether the command is the query for a progress sample of all
+// replicas, rather than of the leaders only. A query that failed because the server's release lacks
+// a column does not count, since no retry would succeed.
 func (e *recordEntry) selectsAllReplicas() bool {
 	return strings.HasSuffix(e.command.Str, allReplicasQueryEnd) && !strings.Contains(e.error.Str, unknownColumnError)
 }
@@ -145,9 +145,10 @@ var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key
 // selectAllPrefix begins a command that queries a whole table.
 const selectAllPrefix = "restatectl sql --json SELECT * FROM "
 
-// nodeProbePattern matches the two queries that `restate-lint capture` sends to each node, and
-// captures the node id and the marker column. The seen_by query asks for the node's view of
-// liveness; the reached_by query makes the node contact all of its peers.
+// nodeProbePattern matches the two queries that `restate-lint capture` sends to each node. Its
+// groups are the node id and the name of the column that identifies the query. The seen_by query
+// asks which peers the node considers alive. The reached_by query makes the node contact all of its
+// peers.
 var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `|reached_by)`)
 
 // LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
@@ -456,9 +457,9 @@ func (rec *CaptureRecord) isLeftover(name string) bool {
 	return scriptOutputPattern().MatchString(relative)
 }
 
-// add records whether the command in entry succeeded, under the path of its output file. If several
-// commands have the same path, the latest counts. For example, the script may probe the store with
-// the same command that later fetches nodes_config.
+// add records in l whether the command in entry succeeded. The key is the path of the command's
+// output file. If several commands have the same path, the latest counts. For example, the script
+// may probe the metadata store with the same command that later fetches nodes_config.
 func (l outputList) add(entry *recordEntry) {
 	name := entry.outputPath()
 	if name != "" && entry.at.Str >= l[name].at {
@@ -466,12 +467,12 @@ func (l outputList) add(entry *recordEntry) {
 	}
 }
 
-// addIngressReads adds the file of ingress reads to l if the script saved it. Call it after all
-// commands have been added.
+// addIngressReads adds the file with the results of the ingress reads (see IngressRead) to l, if
+// the capture script saved that file. Call it after all commands have been added.
 //
-// wasSaved is the field of capture.json that says so. Older scripts do not write that field. For
-// them, the file is assumed to be saved if the key ranges of the partitions were captured, without
-// which they sent no reads.
+// wasSaved is the field has_ingress_reads of capture.json, which older scripts do not write. Those
+// scripts sent the reads only if they had captured the key ranges of the partitions, so in that
+// case the file is assumed to be saved.
 func (l outputList) addIngressReads(wasSaved gjson.Result) {
 	succeeded := wasSaved.Bool()
 	if !wasSaved.Exists() {

@@ -87,7 +87,8 @@ func (c *Capture) addFailedRequest(failed FailedRequest) {
 	}
 }
 
-// lostRows identifies the rows of one node in a table, or those of all nodes if node is 0.
+// lostRows is a map key for the rows of one node that are missing from a SQL table. Node 0 stands
+// for all nodes.
 type lostRows struct {
 	table documents.Kind
 	node  cluster.NodeID
@@ -111,8 +112,11 @@ func (c *Capture) HasQueryResult(table documents.Kind) bool {
 const maxProbedNodes = 100
 
 // UnaskedNodes returns those of the given nodes to which the capture script sent no request,
-// although it normally probes every node. It returns nil if the script reached maxProbedNodes or is
-// too old to record the addresses that it was given, and for a nil or handwritten record.
+// although it normally probes every node.
+//
+// It returns nil if the record is nil or handwritten, or if the script reached its limit of
+// maxProbedNodes. It also returns nil for a record from an old script, which does not list the
+// addresses that the script was given.
 func (rec *CaptureRecord) UnaskedNodes(ids []cluster.NodeID) []cluster.NodeID {
 	if rec == nil || !rec.isFromScript || len(rec.Addresses) == 0 {
 		return nil
@@ -141,8 +145,9 @@ func (c *Capture) recordEmptyTable(file *inputFile) {
 // unknownColumnError is part of the error for a query that uses a column of a newer release.
 const unknownColumnError = "No field named"
 
-// recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
-// if it failed or its result is partial, and to the answered requests if it had output.
+// recordFailure classifies a request that was parsed from the given entry of capture.json. It adds
+// the request to rec.failedRequests if it failed or its result is partial. It adds the request to
+// rec.answered if it produced output, so a partial result is in both lists.
 func (rec *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	identity := entry.identifyRequest()
 	rec.addFailure(identity, request, entry.error.String())
@@ -155,8 +160,8 @@ func (rec *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	}
 }
 
-// identifyRequest returns the Kind, Key and Through of the command. Kind is "" for a command whose
-// failure is not recorded.
+// identifyRequest returns a FailedRequest that says what the command asked for (the fields Kind and
+// Key), and through which node (Through). Kind is "" for a command whose failure is not recorded.
 func (e *recordEntry) identifyRequest() FailedRequest {
 	command := e.command.String()
 	through, _ := cluster.ParseNodeID(e.through.String()) // 0 if missing
@@ -191,10 +196,12 @@ func (e *recordEntry) identifyRequest() FailedRequest {
 // maxDownloadError limits the ErrorText of a request with the reason DownloadFailed, in bytes.
 const maxDownloadError = 320
 
-// addFailure fills in the given FailedRequest from the outcome of request, and appends it to
-// rec.failedRequests. problem is the error output of the request. addFailure does nothing if the
-// request returned its whole result, or failed only because the key, table or column does not exist
-// or the schema registry has the compact encoding.
+// addFailure completes the given FailedRequest with the error or the missing nodes of request, and
+// appends it to rec.failedRequests. The argument problem is the error output of the request.
+//
+// It does nothing if the request returned its whole result. Nor does it record a request that
+// failed only because a key, table or column does not exist, or because the schema registry has the
+// compact encoding.
 func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
 	isAbsent := request.NotFound && failed.Kind != documents.SnapshotRepository
 	isOtherRelease := strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
@@ -235,8 +242,8 @@ func (rec *CaptureRecord) discardDownloadsOfFailedListing() {
 	}
 }
 
-// nodeTablePattern matches a query of a table that nodes have only with the feature
-// cluster.NodeTables.
+// nodeTablePattern matches a query of the SQL tables "config" or "loglet_workers". A node has these
+// tables only if its release has the feature cluster.NodeTables.
 var nodeTablePattern = text.LazyRegexp(`FROM (config|loglet_workers)\b`)
 
 // excuseOlderReleases removes the failures that only show that a node's release lacks the queried
@@ -266,8 +273,9 @@ func (c *Capture) excuseOlderReleases() {
 	c.Gaps = gaps
 }
 
-// excuseFailedRequests removes the nodes for which lacksTables is true from the failed queries of
-// node tables, and drops each query that then lacks no rows.
+// excuseFailedRequests stops counting a node's rows as missing if the node does not have the
+// queried table, as lacksTables reports. It applies to the failed queries that match
+// nodeTablePattern. A query with no missing nodes left is removed from rec.failedRequests.
 func (rec *CaptureRecord) excuseFailedRequests(lacksTables func(cluster.NodeID) bool) {
 	remaining := rec.failedRequests[:0]
 	for _, failed := range rec.failedRequests {
@@ -282,8 +290,9 @@ func (rec *CaptureRecord) excuseFailedRequests(lacksTables func(cluster.NodeID) 
 	rec.failedRequests = remaining
 }
 
-// excusePartialResults removes the errors of the nodes for which lacksTables is true from Requests.
-// It returns the new gap reason of each affected table, which is "" if nothing is missing.
+// excusePartialResults removes from rec.Requests the errors of the nodes that do not have the
+// queried table, as lacksTables reports. For each table that this affects, it returns the new text
+// for Gap.Reason, or "" if no rows are missing any more.
 func (rec *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) bool) map[documents.Kind]string {
 	reasons := make(map[documents.Kind]string)
 	for i := range rec.Requests {
@@ -302,9 +311,10 @@ func (rec *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) 
 	return reasons
 }
 
-// dropTransientFailures removes the observations that a node is offline which rest on a single
-// query, if other sources show the node as running and no link probe confirms the failure. The
-// missing rows are then lost evidence, and no proof of a broken link.
+// dropTransientFailures removes the observation that a node is offline if the node's rows are
+// missing from just one SQL query, and other evidence shows the node as running. The missing rows
+// then count as lost evidence, and not as proof of a broken link between nodes. The observation is
+// kept if a LinkProbe confirms the failure.
 func (c *Capture) dropTransientFailures() {
 	if c.Record == nil || c.Live == nil {
 		return
@@ -353,8 +363,9 @@ func (c *Capture) reachedNodes() map[cluster.NodeID]bool {
 // input does not contain.
 const reasonOutputMissing = "it was captured, but its file is missing"
 
-// collectFailedRequests sets the FailedRequests. Evidence can also be lost after its request
-// succeeded, when a capture is copied or edited.
+// collectFailedRequests builds the list that FailedRequests returns. Besides the failures in the
+// capture record, it includes requests that succeeded but whose output is damaged or missing, as
+// can happen when a capture is copied or edited.
 func (c *Capture) collectFailedRequests() {
 	if c.Record != nil {
 		for _, failed := range c.Record.failedRequests {
@@ -421,8 +432,9 @@ func (c *Capture) addLostOutputs() {
 	}
 }
 
-// newOutputFinder returns a function that reports whether the input has the output of a request,
-// judging by content or else by file name. It is true for probes whose output is never kept.
+// newOutputFinder returns a function that reports whether the input contains the output of a
+// request. The function looks for the expected content, or for a file with the expected name. It
+// returns true for a probe whose output the capture script never saves.
 func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 	kinds := make(map[documents.Kind]bool)
 	observers := make(map[cluster.NodeID]bool)
@@ -469,8 +481,9 @@ func (r *FailedRequest) fileName() string {
 	return ""
 }
 
-// requestForFile is the inverse of FailedRequest.fileName. The Kind of the result is "" if the path
-// name is not that of such a file.
+// requestForFile returns the request whose output the capture script saves at the given path. It is
+// the inverse of FailedRequest.fileName. The Kind of the result is "" if the path belongs to no
+// such request.
 func requestForFile(name string) FailedRequest {
 	base := path.Base(name)
 	node, isProbe := strings.CutPrefix(strings.TrimSuffix(base, ".json"), documents.LivenessProbePrefix)

@@ -48,8 +48,8 @@ const (
 	// Unreachable means that connecting timed out or found no route: the host is down or the
 	// network is partitioned.
 	Unreachable FailureReason = "not reachable"
-	// ConnectFailed means that connecting failed for an unspecified reason. Errors between nodes do
-	// not show whether the connection was refused.
+	// ConnectFailed means that connecting failed for an unspecified reason. When one node fails to
+	// connect to another, the error text does not say whether the connection was refused.
 	ConnectFailed FailureReason = "no connection"
 	// TimedOut means that the node accepted the connection but did not respond in time: it is hung,
 	// or the network drops packets.
@@ -319,8 +319,8 @@ func parseTLSError(output string, isHTTPS bool) TLSError {
 }
 
 // findHTTPSTargets returns the set of nodes that the capture script contacted at an https://
-// address. entries is the list "asked" of capture.json. The key 0 stands for the given addresses,
-// which received all requests that were not sent to a specific node.
+// address. entries is the list "asked" of capture.json. Requests that were not meant for a specific
+// node went to the addresses in the first argument. The key 0 is true if one of those uses https.
 func findHTTPSTargets(addresses []text.Untrusted, entries gjson.Result) map[cluster.NodeID]bool {
 	isHTTPS := func(address text.Untrusted) bool { return strings.HasPrefix(string(address), "https:") }
 	targets := map[cluster.NodeID]bool{0: slices.ContainsFunc(addresses, isHTTPS)}

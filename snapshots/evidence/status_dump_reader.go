@@ -208,8 +208,8 @@ func (d *dumpReader) addWarnings(v gjson.Result, at int64) {
 	})
 }
 
-// readSample reads the n-th sample of fast-changing state: the cluster state, loglet tails and
-// applied LSNs.
+// readSample reads element n of the dump's list "samples". Each element is one reading of the state
+// that changes quickly: the cluster state, the loglet tails and the applied LSNs.
 func (d *dumpReader) readSample(n int) error {
 	progress := d.tables.live.progress.sample(0, uint64(n))
 	if progress == nil {

@@ -101,7 +101,9 @@ func showsMetadataRole(observation Observation) bool {
 	return hasRole && observation.State.IsRunning()
 }
 
-// newStatusDocument returns a document for the observations in source that come from no SQL table.
+// newStatusDocument returns a document of the kind StatusOutput for the given source. It serves as
+// the origin of liveness observations that are not rows of a captured SQL query, such as those from
+// `restatectl status`.
 func newStatusDocument(source *text.Source) *documents.Document {
 	return &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
 }
@@ -210,9 +212,10 @@ type livenessView struct {
 	addressee cluster.NodeID
 }
 
-// inferObservers fills in Observer for rows of the table nodes and for query warnings, neither of
-// which names the node that produced it. A node considers itself alive and can reach itself, so the
-// observer is known if exactly one node meets both conditions.
+// inferObservers fills in the field Observer of the observations that come from the SQL table
+// "nodes" or from the warnings of a query. Neither source says which node produced it. A node
+// always considers itself alive and can reach itself. So if exactly one node is listed as alive and
+// not reported as unreachable, that node is the observer.
 func (obs Observations) inferObservers(queriedNode cluster.NodeID) {
 	aliveNodes := obs.aliveNodesByView()
 	observers := make(map[livenessView]cluster.NodeID)
@@ -264,8 +267,9 @@ func (obs Observations) deleteUnreached(nodes []cluster.NodeID) []cluster.NodeID
 	return slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })
 }
 
-// chooseObserver returns the node among candidates that served a query to addressee, or 0 if that
-// is ambiguous.
+// chooseObserver returns which of the candidates served a query that was sent to the node
+// addressee. That is the addressee if it is a candidate, or else the only candidate. Otherwise the
+// result is 0.
 func chooseObserver(addressee cluster.NodeID, candidates []cluster.NodeID) cluster.NodeID {
 	switch {
 	case slices.Contains(candidates, addressee):

@@ -86,10 +86,10 @@ func (o *StatusOutput) rowOf(id cluster.NodeID) *Observation {
 	return nil
 }
 
-// discardOtherMoments handles a capture with several outputs of the same status command. It chooses
-// one output per command, removes the outputs that contradict it from c.Observations, and records
-// them in c.StatusConflicts. If all were kept, a node that stopped between two outputs would appear
-// to respond intermittently.
+// discardOtherMoments handles a capture with several outputs of the same status command. For each
+// command it keeps one output, and discards the outputs that contradict the kept one. Their rows
+// are removed from c.Observations, and the conflict is recorded in c.StatusConflicts. If all were
+// kept, a node that stopped between two outputs would appear to respond intermittently.
 func (c *Capture) discardOtherMoments() {
 	isDiscarded := make(map[rowRef]bool)
 	for _, outputs := range lists.GroupBy(c.statusOutputs, func(o *StatusOutput) pasted.Command { return o.Command }) {
