@@ -42,7 +42,8 @@ func composeHosts(services []yamlField) (hosts []string) {
 	return hosts
 }
 
-// parseComposeService parses one service of the compose file root, whatever program it runs.
+// parseComposeService parses one service of a compose file, whether or not it runs Restate. The
+// argument root is the whole file.
 func parseComposeService(root *yamlValue, service yamlField, hosts []string) workload {
 	server := workload{offset: service.keyOffset, image: service.str("image"), hosts: hosts}
 	server.Name = text.Untrusted(service.name)

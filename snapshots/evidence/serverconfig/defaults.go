@@ -12,10 +12,13 @@ var computedDefaultPattern = text.LazyRegexp(
 	`rocksdb-(max-background-\w+|max-sub-compactions|memory-budget|.*-threads)$|` +
 		`(request-size|eager-state-size|per-invocation-memory)-limit$`)
 
-// IsCustomized reports whether a value in the table config shows that the operator has configured
-// the setting. release is that of the reporting node, and hasValue compares the reported value. The
-// defaults are those of the nearest measured patch. The result is false if they are unknown or
-// computed, or if the capture hides a value that has a default.
+// IsCustomized reports whether the value that a node reports for the named setting (in the SQL
+// table "config") shows that the operator has configured it. release is the node's release.
+// hasValue must report whether the node's value equals its argument.
+//
+// The value is compared with the default of the nearest tested patch release. The result is false
+// if that release's defaults are unknown, or if the server computes the default. It is also false
+// if the setting has a default and the capture hides the value.
 func IsCustomized(name string, release cluster.Release, hasValue func(string) bool) bool {
 	nearest := nearestTestedPatch(release)
 	if !nearest.Has(cluster.NodeTables) || hasValue("null") || computedDefaultPattern().MatchString(name) {

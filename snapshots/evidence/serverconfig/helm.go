@@ -14,7 +14,8 @@ import (
 var ErrNotRendered = errors.New("input for Restate's Helm chart")
 
 var (
-	// chartReferencePattern matches the chart in a release of Flux, Argo CD or Helmfile.
+	// chartReferencePattern matches a reference to Restate's Helm chart in a file for Flux, Argo CD or
+	// Helmfile.
 	chartReferencePattern = text.LazyRegexp(`[\s{,](?:chart|url|repoURL): *\S*restate-helm["']?[\s,}]`)
 	// objectKeyPattern matches a top-level key of a Kubernetes object or a compose file.
 	objectKeyPattern = text.LazyRegexp(`(?m)^(?:apiVersion|kind|services):`)

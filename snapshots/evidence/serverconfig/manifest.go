@@ -117,7 +117,8 @@ var manifestStructures = [][]func() *regexp.Regexp{
 	},
 }
 
-// hasManifestStructure reports whether file is a manifest even if it starts no Restate server.
+// hasManifestStructure reports whether the keys of file identify it as a compose file or a
+// Kubernetes manifest. It does not matter whether the file starts a Restate server.
 func hasManifestStructure(file []byte) bool {
 	for _, patterns := range manifestStructures {
 		if lists.All(patterns, func(pattern func() *regexp.Regexp) bool { return pattern().Match(file) }) {
@@ -203,9 +204,9 @@ var assignmentStatementPattern = text.LazyRegexp(
 // imageReferencePattern matches a tagged Restate image in a script or a Dockerfile.
 var imageReferencePattern = text.LazyRegexp(`restatedev/restate:v?\d[\w.-]*`)
 
-// ParseEnvironment returns the server that the variable assignments in any text configure, such as
-// an env file, a systemd unit or a script. The result has one element, or none if no variable is a
-// Restate setting.
+// ParseEnvironment reads the variable assignments in a text such as an env file, a systemd unit or
+// a script, and returns the server that they configure. The result has one element, or none if no
+// variable is a Restate setting.
 //
 // mounted means that a Restate container uses the file. Such a file always yields a server, and is
 // parsed as TOML if its name ends in .toml.

@@ -48,8 +48,9 @@ func (s *Server) NodeNames() (NodeNames, error) {
 	return names, nil
 }
 
-// Match reports whether the workload would give this name to a node with enough replicas, and
-// whether it starts that node.
+// Match checks a node name against n. isOwn is true if the workload would give this name to a node,
+// provided that it had enough replicas. isStarted is true if it does so with its actual number of
+// replicas.
 func (n NodeNames) Match(name string) (isOwn, isStarted bool) {
 	if !n.IsNumbered {
 		return name == n.prefix, name == n.prefix && n.count > 0

@@ -347,9 +347,9 @@ func (s *Server) Release() (release cluster.Release) {
 	return release
 }
 
-// HasKnownDefaults reports whether an absent setting can be judged. It cannot if the server's image
-// is older than the minor releases of the catalog: those have other defaults, and other names for
-// some settings.
+// HasKnownDefaults reports whether the catalog's defaults apply to the settings that s leaves
+// unset. It is false if the server's image is older than the oldest minor release in the catalog.
+// Such releases have other defaults, and other names for some settings.
 func (s *Server) HasKnownDefaults() bool {
 	oldest, _ := TestedRange()
 	oldest.Patch = 0

@@ -82,7 +82,8 @@ func parseCatalogRow(row string) *Setting {
 	return setting
 }
 
-// requirementPattern matches a choice in a type, followed by the keys it requires in parentheses.
+// requirementPattern matches an allowed value in the type column of table.tsv, followed in
+// parentheses by the keys that this value requires, as in "fixed-delay(interval)".
 var requirementPattern = text.LazyRegexp(`([\w-]+)\(([^)]*)\)`)
 
 func releaseOrZero(name string) cluster.Release {
@@ -124,8 +125,8 @@ func TestedRange() (oldest, newest cluster.Release) {
 	return tested[0], tested[len(tested)-1]
 }
 
-// IsReadBy reports whether release reads the setting. An untested release is assumed to if the
-// nearest older or newer tested release does.
+// IsReadBy reports whether the given Restate release reads the setting. For a release that was not
+// tested, it returns true if the nearest older or the nearest newer tested release reads it.
 func (s *Setting) IsReadBy(release cluster.Release) bool {
 	tested := loadCatalog().releases
 	i, found := slices.BinarySearchFunc(tested, release.Base(), cluster.Release.Compare)
