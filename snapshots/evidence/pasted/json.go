@@ -15,9 +15,11 @@ type Span struct {
 	Broken bool
 }
 
-// JSONValues iterates over the JSON values in content, from the byte offset from on: objects and
-// arrays of objects anywhere, and strings, null and [] at the start of a line. It omits the values
-// inside them, and values that are followed by the rest of a larger one. It takes linear time.
+// JSONValues iterates over the JSON values in content, starting at the given byte offset. It finds
+// objects and arrays of objects anywhere, but strings, null and [] only at the start of a line.
+//
+// It does not yield nested values. It also skips a value that is followed by a comma, a colon or a
+// closing bracket or brace, because that is a fragment of a larger value. It takes linear time.
 func JSONValues(content []byte, from int) iter.Seq[Span] {
 	return func(yield func(Span) bool) {
 		startsLine := true

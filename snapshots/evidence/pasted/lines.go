@@ -85,9 +85,11 @@ func Mask(content []byte) (masked []byte) {
 // QuerySummary is the constant part of the line that `restatectl sql` prints to standard error.
 const QuerySummary = " rows. Query took "
 
-// findQuerySummary reports whether line holds the rows of `restatectl sql --json` up to the index
-// start, and then the summary. On a terminal, restatectl 1.7.12 prints the summary before it
-// flushes the last rows. following is the text after line, and rest its part up to the next row.
+// findQuerySummary detects a summary line of `restatectl sql --json` that interrupts the JSON rows.
+// On a terminal, restatectl 1.7.12 prints the summary before it flushes the last rows.
+//
+// The second argument is the text after line. If ok is true, the summary begins at line[start], and
+// rest is the remainder of the interrupted row, taken from the next line.
 func findQuerySummary(line, following []byte) (start int, rest []byte, ok bool) {
 	const rowStart = `{"`
 	rows, _, found := bytes.Cut(line, []byte(QuerySummary))

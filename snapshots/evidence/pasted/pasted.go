@@ -27,7 +27,8 @@ type Node struct {
 	hasStateColumn bool
 }
 
-// An Output accumulates the facts in tables. The zero value is empty and ready for Add.
+// An Output collects what the tables of restatectl say about nodes and loglets. The zero value is
+// empty and ready for Add.
 type Output struct {
 	// Truncated is set if the tables have more loglets or nodes than are kept.
 	Truncated bool
@@ -52,7 +53,8 @@ type Output struct {
 	hasAllNodes  bool
 }
 
-// Loglets returns the loglets, sorted by id. It marks all but the last of each log as sealed.
+// Loglets returns the loglets that the tables list, sorted by id. It marks a loglet as sealed if
+// the tables also list a later loglet of the same log.
 func (o *Output) Loglets() []*snapshots.Loglet {
 	byID := func(a, b *snapshots.Loglet) int { return cmp.Compare(a.ID, b.ID) }
 	loglets := slices.SortedFunc(maps.Values(o.loglets), byID)
@@ -85,7 +87,9 @@ func (o *Output) HasAllNodes() bool { return o != nil && o.hasAllNodes }
 // the source that contains that table. It returns 0 and nil if no table states a version.
 func (o *Output) NodesVersion() (uint64, *text.Source) { return o.nodesVersion, o.nodesSource }
 
-// Presence returns what the text proves about the node id. It never returns Unknown.
+// Presence returns what the tables prove about the given node, such as that it is registered,
+// disabled or removed. It never returns snapshots.Unknown, which only the document nodes_config can
+// prove.
 func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
 	node, listed := o.nodes[id]
 	switch {
@@ -127,9 +131,9 @@ func (o *Output) Add(table *Table) {
 	}
 }
 
-// OmitsOlderSegments reports whether the tables show a later segment of some log, but not the chain
-// of that log. `logs list` has only the last segments, while a removed node is usually in sealed
-// ones.
+// OmitsOlderSegments reports whether, for some log, the tables show a segment other than the first,
+// but no table lists all segments of that log. This matters because `logs list` shows only the last
+// segment of each log, while a removed node is usually in the older, sealed ones.
 func (o *Output) OmitsOlderSegments() bool {
 	for id := range o.loglets {
 		if id.Index() > 0 && !o.hasChain[id.Log()] {
@@ -189,7 +193,8 @@ func (o *Output) addNode(id cluster.NodeID, table *Table, row Row) {
 	}
 }
 
-// addAbsent records that restatectl reported the named node as absent. Removed is final.
+// addAbsent records that restatectl reported the named node as absent, with the given presence.
+// Once a node is recorded as snapshots.Removed, later calls do not change that.
 func (o *Output) addAbsent(name string, presence snapshots.Presence) {
 	switch id, err := cluster.ParseNodeID(name); {
 	case err != nil || o.absent[id] == snapshots.Removed:
@@ -259,8 +264,9 @@ func parseLoglet(table *Table, row Row) (*snapshots.Loglet, error) {
 	return loglet, err
 }
 
-// addIneffective records the members of nodeset that effective lacks, which are removed or
-// disabled. effective is nil if the row does not show it.
+// addIneffective records in o.ineffective the members of a nodeset that are missing from its
+// effective nodeset (the column EFF-NODESET). Such members are removed or disabled. If the row does
+// not show that column, the second argument is nil and nothing is recorded.
 func (o *Output) addIneffective(nodeset, effective []cluster.NodeID) {
 	for _, id := range nodeset {
 		if effective != nil && !slices.Contains(effective, id) && len(o.ineffective) < maxEntries {

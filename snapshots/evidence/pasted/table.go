@@ -20,7 +20,8 @@ const (
 	MetadataServers Command = "metadata-server list-servers"
 	PartitionsList  Command = "partitions list"
 	LogsList        Command = "logs list"
-	// LogsDescribe omits removed nodes from nodesets. Only LogsDescribeExtra has them, in PARAMS.
+	// The table of LogsDescribe omits removed nodes from its nodesets. The table of LogsDescribeExtra
+	// includes them, in the column PARAMS.
 	LogsDescribe      Command = "logs describe"
 	LogsDescribeExtra Command = "logs describe --extra"
 	LogletInfo        Command = "replicated-loglet info"
@@ -28,8 +29,9 @@ const (
 	SQLLogs           Command = "sql logs"
 )
 
-// signatures recognizes a table by its columns, which vary between releases. The first entry whose
-// columns are all present applies. An entry without a command rules out the later ones.
+// signatures lists the columns by which the table of each command is recognized. The columns vary
+// between releases. The first entry whose columns are all present applies. An entry with an empty
+// command matches a table that must be ignored, although a later entry might match it.
 var signatures = []struct {
 	command Command
 	columns []string
@@ -63,8 +65,8 @@ var signatures = []struct {
 const (
 	// logletIDField is the first field that `replicated-loglet info` prints.
 	logletIDField = "Loglet Id"
-	// missingNodeColumn is the only column of the table that stands for a panic of
-	// `replicated-loglet info`. It holds the node that restatectl did not find.
+	// missingNodeColumn is a made-up column name. A panic message of `replicated-loglet info` is
+	// represented as a table with only this column, which holds the node that restatectl did not find.
 	missingNodeColumn = "Missing node"
 )
 

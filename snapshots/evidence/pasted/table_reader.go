@@ -18,9 +18,9 @@ const (
 	maxCellLines = 1 << 19
 )
 
-// ReadTables returns the tables of restatectl in content, the text of source, from the byte offset
-// from on. They may be plain or have borders, and their cells may be wrapped. complete is false if
-// the text has more cells than are read.
+// ReadTables returns the tables of restatectl in content, which is the text of source. The search
+// starts at the given byte offset. The tables may be plain or have borders, and their cells may be
+// wrapped. complete is false if reading stopped early at the limit maxCellLines.
 func ReadTables(source *text.Source, content []byte, from int) (tables []*Table, complete bool) {
 	if !mayHaveTable(content[from:]) {
 		return nil, true
@@ -51,8 +51,9 @@ func ReadTables(source *text.Source, content []byte, from int) (tables []*Table,
 	return reader.tables, offset == len(content)
 }
 
-// mayHaveTable reports whether content has a line in capitals, as every header is, or the words of
-// `replicated-loglet info`. It spares logs and other long texts the reader.
+// mayHaveTable is a fast prefilter that keeps server logs and other long texts from being parsed as
+// tables. It reports whether content has a line in capitals, as every table header is, or words
+// that `replicated-loglet info` prints.
 func mayHaveTable(content []byte) bool {
 	for line := range bytes.Lines(content) {
 		if len(line) <= maxLineLength && bytes.ContainsAny(line, "NIL") { // of NODE, ID and LOG
@@ -128,8 +129,9 @@ var (
 // table.
 const sqlFilter = `(?i)\b(?:where|limit|offset|join|having|except|logs_tail_segments)\b`
 
-// FollowsFilteredQuery reports whether the last command in before, the text since the previous
-// result, is a query for only a part of a table.
+// FollowsFilteredQuery reports whether a query result was produced by a command that selects only a
+// part of a table. The argument is the text between the previous result and this one; the last
+// `sql` command in it decides.
 func FollowsFilteredQuery(before []byte) bool {
 	command := bytes.LastIndex(before, []byte(" sql "))
 	if command < 0 {
@@ -207,7 +209,9 @@ func (r *tableReader) readFooter(line word) {
 	}
 }
 
-// missesRowsAt reports whether line stands for omitted rows, or is a row that cannot be split.
+// missesRowsAt reports whether the given line shows that rows of the table were lost. Either the
+// line is a mark that a person put in place of omitted rows, or it starts like a row but could not
+// be split into cells.
 func (g *grid) missesRowsAt(line word) bool {
 	first, _, _ := strings.Cut(line.text, " ")
 	if elisionPattern().MatchString(first) {
@@ -216,9 +220,9 @@ func (g *grid) missesRowsAt(line word) bool {
 	return !g.detached && idPattern().MatchString(first)
 }
 
-// readRowCount ends the current table, unless its bottom border has done so, and marks it as
-// partial if isComplete rejects its number of rows. digits is the total that restatectl printed
-// below it.
+// readRowCount handles the total that restatectl prints below a table, which is given as digits. It
+// ends the current table, unless the bottom border has already done so. It marks the table as
+// partial if isComplete returns false for the number of rows read and that total.
 func (r *tableReader) readRowCount(digits string, isComplete func(rows, total int) bool) {
 	r.endTable()
 	table := r.ended
@@ -468,8 +472,9 @@ func (r *tableReader) readPlainCells(words []word, isHeader bool) bool {
 	return false
 }
 
-// startsRow reports whether cells, those of a line with wordCount words, are a new row: the first
-// cell and at least one more are filled.
+// startsRow reports whether a line begins a new row of the table, given the line's cells and its
+// number of words. It does if the first cell and at least one more are filled. If the positions of
+// the columns are unknown, a second word counts as a second cell.
 func (g *grid) startsRow(cells []word, wordCount int) bool {
 	hasCollapsedCells := g.starts == nil && wordCount > 1
 	hasSeveralCells := hasCollapsedCells || slices.ContainsFunc(cells[1:], hasText)
@@ -516,9 +521,10 @@ const (
 	mayBeShifted
 )
 
-// splitByPosition returns one cell for each column, or nil if words lack the required alignment.
-// Node names can contain any text, so cells are located by position. Even a faithful copy may be
-// off by one, because it lacks the first space.
+// splitByPosition distributes the words of a line over the columns, and returns one cell for each
+// column. It returns nil if the words lack the required alignment. Node names can contain any text,
+// so cells are located by position. A cell may be off by one character, because even an otherwise
+// exact copy of a table can lack the first space.
 func (g *grid) splitByPosition(words []word, required alignment) []word {
 	if g.starts == nil || len(words) == 0 {
 		return nil
@@ -572,8 +578,9 @@ func (g *grid) splitUnaligned(words []word) []word {
 	return g.splitByPosition(words, mayBeShifted)
 }
 
-// continuesRow reports whether cells, those of the line after the last row, are the rest of that
-// row's wrapped cells. isHeader is set if all words of the line could be column names.
+// continuesRow reports whether a line continues the wrapped cells of the table's last row. The
+// first argument holds the cells of that line. isHeader is set if all words of the line could be
+// column names.
 func (g *grid) continuesRow(cells []word, isHeader bool) bool {
 	key := g.rows[len(g.rows)-1][0]
 	next := cells[0].text
