@@ -7,9 +7,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// ListCopies returns a listing of the repositories among files that were copied in full, in the
-// format of ReadListing, or nil if there is none. A repository counts as copied in full if it has
-// any data file, because `restate-lint capture` copies only JSON files.
+// ListCopies looks among the given files for full copies of snapshot repositories. It returns a
+// listing of their files in the format of ReadListing, or nil if there is no such copy. A copy
+// counts as full if it has any data file, because `restate-lint capture` copies only JSON files.
 func ListCopies(fsys fs.FS, files []string) (listing []byte) {
 	fullRoots := make(map[string]bool)
 	for _, name := range files {
@@ -33,8 +33,8 @@ func ListCopies(fsys fs.FS, files []string) (listing []byte) {
 	return listing
 }
 
-// AddCopies adds the listing that ListCopies returned, and sets IsCopy. It does nothing if the
-// repository has a listing of the bucket itself, which is the better evidence.
+// AddCopies adds the files in a listing that ListCopies returned, and sets r.IsCopy. It does
+// nothing if r already has a listing of the original bucket, which is better evidence than a copy.
 func (r *Repository) AddCopies(listing []byte) {
 	if r.HasListing {
 		return

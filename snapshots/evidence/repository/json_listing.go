@@ -39,8 +39,9 @@ func (r *Repository) ReadJSONListing(scanner *text.Scanner, source *text.Source)
 	return &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: err == nil}, err
 }
 
-// JSONListingAsText converts a listing in JSON to lines of size and path, which ReadListing reads.
-// If the listing is damaged or partial, so is the result.
+// JSONListingAsText converts a listing in JSON to the text format that ReadListing reads: one line
+// with size and path for each file. If the JSON is damaged or partial, the result ends with a line
+// that ReadListing treats as damage.
 func JSONListingAsText(listing []byte) (lines []byte) {
 	var scanner text.Scanner
 	scanner.Reset(bytes.NewReader(listing))
@@ -56,7 +57,8 @@ func JSONListingAsText(listing []byte) (lines []byte) {
 	return lines
 }
 
-// appendListingLine appends the line for a file of the given size in bytes, which may be nil.
+// appendListingLine appends a line with a file's size and name to a text listing. The size is in
+// bytes, and is omitted if it is nil.
 func appendListingLine(lines []byte, name string, size *uint64) []byte {
 	if size != nil {
 		lines = fmt.Appendf(lines, "%d ", *size)

@@ -23,9 +23,9 @@ type Destination struct {
 // a folder name from the URL of a snapshot repository.
 var fileNamePattern = text.LazyRegexp(`[^A-Za-z0-9.-]`)
 
-// among returns those of the given path prefixes that refer to the destination. If none matches
-// exactly, it returns those that end in the destination's path within the bucket, as in a copy of
-// the bucket under another name, and isExact is false.
+// among returns those of the given path prefixes that refer to the destination d. If none matches
+// exactly, isExact is false, and among ignores the name of the bucket: it returns the prefixes that
+// end in d's path within the bucket. That finds a copy of the bucket under another name.
 func (d Destination) among(roots []string) (matches []string, isExact bool) {
 	_, location, isURL := strings.Cut(d.URL, "://")
 	if !isURL {

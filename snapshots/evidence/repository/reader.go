@@ -14,7 +14,8 @@ import (
 )
 
 // The number of bytes inspected to recognize a file as a listing. The larger size applies to the
-// listing of a whole bucket, in which the metadata store may come first, with a key per partition.
+// listing of a whole bucket. Such a listing may begin with the keys of the metadata store, which
+// include one for each partition.
 const (
 	listingSniffSize       = 64 << 10
 	bucketListingSniffSize = 8 << 20
@@ -45,12 +46,12 @@ func limitHead(head []byte) []byte { return head[:min(len(head), sniffSize(head)
 const maxListingLines = 1 << 23
 
 // ReadListing parses a listing of a snapshot repository, as printed by `aws s3 ls --recursive`,
-// `mc ls -r` or find: one path per line, possibly among other columns. It adds the files to the
-// Repository that the function repository returns.
+// `mc ls -r` or find: one path per line, possibly among other columns. It calls its last argument
+// to get a Repository, and adds the listed files to that.
 //
-// The source counts as a listing if at least half of its first lines name repository files, which
-// excludes server logs. Lines with keys of the metadata store are not counted. Otherwise ok is
-// false, nothing is consumed, and repository is not called.
+// The source counts as a listing if at least half of its first lines name repository files, not
+// counting lines with keys of the metadata store. This excludes server logs. If the source is not a
+// listing, ok is false, nothing is consumed, and the last argument is not called.
 func ReadListing(
 	scanner *text.Scanner, source *text.Source, repository func() *Repository,
 ) (document *documents.Document, ok bool) {
@@ -106,8 +107,8 @@ func ListsMetadataKey(line []byte) bool {
 	return documents.KindOf(string(line[bytes.LastIndexAny(line, "/ \t")+1:])) != ""
 }
 
-// columnSeparators separate the columns of unsupported formats, such as CSV. A field of a listing
-// that contains one is more than a path.
+// columnSeparators are the characters that separate columns in unsupported listing formats, such as
+// CSV. A word of a listing that contains one of them is not accepted as a path.
 const columnSeparators = `,;|"`
 
 // snapshotFilePattern matches the path of a file in a snapshot's folder, with any separator.

@@ -27,8 +27,9 @@ type listedRoot struct {
 	listsFiles, listsDataFiles bool
 }
 
-// hasDanglingLatest reports whether the root has a latest.json for partition but no snapshot. The
-// latest snapshot is then missing, no matter when the listing was made.
+// hasDanglingLatest reports whether the listing of this path prefix shows a latest.json for the
+// partition, but no snapshot. The latest snapshot is then missing, no matter when the listing was
+// made.
 func (root *listedRoot) hasDanglingLatest(partition cluster.PartitionID) bool {
 	return root.listsFiles && root.hasLatest[partition] && !root.hasSnapshot[partition]
 }
@@ -84,8 +85,10 @@ func (f *SnapshotFolder) addDataFile(name string, size *uint64) {
 	f.Sizes[strings.Clone(name)] = size
 }
 
-// selectOwnRoots sets ownRoots to the roots that have a snapshot that the captured files refer to,
-// or to the only root. Snapshot ids are unique, so the others may belong to other clusters.
+// selectOwnRoots sets r.ownRoots to the listed path prefixes that belong to this cluster. If the
+// listings show only one prefix, it is chosen. Otherwise a prefix must contain a snapshot that a
+// captured JSON file refers to. Snapshot ids are unique, so the remaining prefixes may belong to
+// other clusters.
 func (r *Repository) selectOwnRoots() {
 	referenced := make(map[folderKey]bool)
 	for _, stored := range r.Stored {
