@@ -50,8 +50,9 @@ func reportUnwritableLogs(pass *diagnosis.Pass, fault *health.Condition) {
 	}
 }
 
-// unwritableLogFinding returns the finding for a log that accepts no writes. fault is LogsSealed if
-// the log is merely sealed and the next write can extend it.
+// unwritableLogFinding returns the finding for a log that accepts no writes, and the verb phrase
+// for its title. The argument fault is health.LogsSealed if the log is merely sealed, and the next
+// write can open a new segment.
 func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, fault health.Kind) (lint.Predicate, lint.Finding) {
 	tailIndex := len(log.Segments) - 1
 	tail := log.Tail()

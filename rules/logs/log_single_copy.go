@@ -97,8 +97,9 @@ func isDefaultProvider(pass *diagnosis.Pass, kind snapshots.LogletKind) bool {
 	return provider != nil && provider.Kind == kind
 }
 
-// reportReplicationOfOne reports the segments in single, and the default replication if it asks
-// for one copy too. servers is the number of log servers that Restate can select.
+// reportReplicationOfOne reports the given segments, which have a replication of 1. If the default
+// replication is 1 too, the finding also covers that. servers is the number of log servers that
+// Restate can select.
 func reportReplicationOfOne(pass *diagnosis.Pass, single noderefs.Segments, servers int) {
 	finding := lint.Finding{
 		Title: "Each record has only one copy",
@@ -124,8 +125,9 @@ func reportReplicationOfOne(pass *diagnosis.Pass, single noderefs.Segments, serv
 	reportSingleCopy(pass, "", single, byDefault, finding)
 }
 
-// reportSingleCopy completes and reports finding, unless no segment is or will be affected.
-// byDefault is true if new segments get a single copy too. part is the value for lint.Subject.Part.
+// reportSingleCopy completes and reports a finding about segments that store only one copy of each
+// record. byDefault is true if new segments get a single copy too. If it is false and the list of
+// segments is empty, nothing is reported. part is the value for lint.Subject.Part.
 func reportSingleCopy(
 	pass *diagnosis.Pass, part string, segments noderefs.Segments, byDefault bool, finding lint.Finding,
 ) {

@@ -63,9 +63,9 @@ func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
 	}
 }
 
-// mayBeWrongCluster reports whether the verdict suspects that the only node has provisioned a
-// cluster of its own. The rule then reports nothing. The verdict already states that nodes are
-// missing, and advice to lower the replication would put that wrong cluster into service.
+// mayBeWrongCluster reports whether the report's headline warns that the only node may have
+// provisioned a cluster of its own. The rule then reports nothing. The headline already states that
+// nodes are missing, and advice to lower the replication would put that wrong cluster into service.
 func mayBeWrongCluster(pass *diagnosis.Pass) bool {
 	suspicion := pass.Health.Find(health.SelfProvisioned)
 	return suspicion.IsInHeadline()
@@ -78,7 +78,8 @@ func isLogReplicationUnsatisfiable(pass *diagnosis.Pass) bool {
 	return replication.Copies() > 0 && !inspect.SelectNodeset(pass, replication).Possible()
 }
 
-// checkLogReplication reports a lack of log servers that remains when all nodes are up.
+// checkLogReplication reports that the log servers cannot satisfy the default log replication, even
+// if all nodes are up.
 func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 	if !isLogReplicationUnsatisfiable(pass) || mayBeWrongCluster(pass) {
 		return
