@@ -212,8 +212,9 @@ func reportClusterMismatch(pass *diagnosis.Pass) {
 	}
 }
 
-// reportUnreadableStores reports the damaged parts of stores, with one finding per metadata key.
-// Problems without a key are grouped by the kind of store.
+// reportUnreadableStores reports the damaged parts of the databases and buckets that were copied
+// into the capture, with one finding per metadata key. Problems without a key are grouped by the
+// kind of database or bucket.
 func reportUnreadableStores(pass *diagnosis.Pass) {
 	var all []lint.Finding
 	for _, store := range pass.Capture.Stores {
