@@ -61,9 +61,9 @@ func checkLogServerDataLoss(pass *diagnosis.Pass) {
 	}
 }
 
-// reportEmptyStartAllowed reports a log server in the storage state provisioning whose records open
-// segments still need. That state allows the server to start with an empty disk, which can lose
-// acknowledged writes.
+// reportEmptyStartAllowed reports a log server that is in the storage state "provisioning",
+// although open segments still need its records. That state allows the server to start with an
+// empty disk, which can lose acknowledged writes.
 func reportEmptyStartAllowed(pass *diagnosis.Pass, node *snapshots.Node) {
 	finding := dataLossFinding(pass, node, references.To(pass.Pass, []*snapshots.Node{node}).Lookup(node.ID).Nodesets)
 	finding.Why = "A member without its records can make Restate seal a segment before acknowledged writes."

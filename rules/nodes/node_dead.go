@@ -66,8 +66,8 @@ func checkNodeDead(pass *diagnosis.Pass) {
 	reportDeadNodes(pass, drained, "")
 }
 
-// isDownWithoutFault reports whether node is down and not yet decommissioned, but no fault of the
-// cluster names it.
+// isDownWithoutFault reports whether node is down and not yet decommissioned, although the health
+// assessment does not list it as down, as having lost data, or as having an expired certificate.
 func isDownWithoutFault(pass *diagnosis.Pass, node *snapshots.Node) bool {
 	return pass.Health.IsUnresponsive(node.ID) && node.Lifecycle() != snapshots.Decommissioned &&
 		!hasFault(pass, node, health.NodesDown, health.NodesLostData, health.CertificatesExpired)
@@ -123,7 +123,8 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 	}
 }
 
-// livenessPos returns the position of the live state of a node, or else that of its entry.
+// livenessPos returns the position of the node's row in the SQL table "nodes". If there is no such
+// row, it returns the position of the node's entry in the nodes configuration.
 func livenessPos(pass *diagnosis.Pass, node *snapshots.Node) text.Position {
 	if live := pass.Capture.Live.Node(node.ID); live != nil {
 		return live.Pos()
@@ -131,8 +132,8 @@ func livenessPos(pass *diagnosis.Pass, node *snapshots.Node) text.Position {
 	return node.Pos
 }
 
-// nodeLossImpact returns what the status says about the cluster without its failed nodes, and
-// about a further failure.
+// nodeLossImpact returns the text for Finding.Why about a failed node. It says whether the cluster
+// is still available and, if so, which further failure it would not survive.
 func nodeLossImpact(pass *diagnosis.Pass) string {
 	switch pass.Health.Service {
 	case health.Outage:

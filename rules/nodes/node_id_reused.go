@@ -71,8 +71,9 @@ type segmentRef struct {
 	index int
 }
 
-// recordIfAhead records generation if it is newer than the registered one and all seen so far. It
-// reports whether the generation needs a finding.
+// recordIfAhead stores the given generation in c.highest if it is newer than both the node's
+// generation in the nodes configuration and every one seen so far. It reports whether the
+// generation needs a finding.
 func (c *generationChecker) recordIfAhead(generation cluster.GenerationalNodeID) bool {
 	node := c.pass.Snapshot.Nodes.Get(generation.ID)
 	if node == nil || node.Removed {
@@ -128,7 +129,8 @@ func (c *generationChecker) checkSequencers(log *snapshots.Log) {
 	}
 }
 
-// sequencerAheadFinding is generationAheadFinding for the sequencer of segment i of the log.
+// sequencerAheadFinding returns the finding for log.Segments[i], whose sequencer has a newer
+// generation than the nodes configuration records for that node.
 func (c *generationChecker) sequencerAheadFinding(log *snapshots.Log, i int) lint.Finding {
 	role := fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index)
 	finding := generationAheadFinding(c.pass.Snapshot.Nodes, log.Segments[i].Sequencer, role, log.SequencerPos(i))
@@ -151,8 +153,9 @@ func (c *generationChecker) reportRegression(log *snapshots.Log, earlier, later 
 	c.pass.Report(finding)
 }
 
-// generationRegressionFinding returns the finding for a log in which the segment at index later has
-// an older generation of node as its sequencer than the segment at index earlier.
+// generationRegressionFinding returns the finding for a node whose generation decreases within one
+// log. The node is the sequencer of both log.Segments[earlier] and log.Segments[later], and has a
+// lower generation in the second.
 func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint.Finding {
 	before := log.Segments[earlier].Sequencer
 	after := log.Segments[later].Sequencer

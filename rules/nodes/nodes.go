@@ -9,7 +9,8 @@ import (
 	"restate-lint/snapshots"
 )
 
-// hasFault reports whether a node is part of a fault of one of the kinds.
+// hasFault reports whether the health assessment lists the node under a fault of one of the given
+// kinds.
 func hasFault(pass *diagnosis.Pass, node *snapshots.Node, kinds ...health.Kind) bool {
 	return slices.Contains(pass.Health.NodesWith(kinds...), node.ID)
 }

@@ -137,8 +137,9 @@ func checkMetadataServerState(pass *diagnosis.Pass, node *snapshots.Node) {
 	}
 }
 
-// reportProvisioning completes and reports finding for a role that has not started. A node leaves
-// the provisioning state when it starts, so node-dead covers one that is down.
+// reportProvisioning completes and reports a finding about a node with a role that is still in the
+// provisioning state. It skips a node that is down: a node leaves that state when it starts, and
+// the rule node-dead already reports it.
 func reportProvisioning(pass *diagnosis.Pass, node *snapshots.Node, finding lint.Finding) {
 	if pass.Health.IsUnresponsive(node.ID) {
 		return
@@ -156,8 +157,9 @@ func reportMismatch(pass *diagnosis.Pass, node *snapshots.Node, phrase string, f
 	pass.ReportAs(lint.Predicate{One: phrase}, finding)
 }
 
-// mayHaveDroppedVote reports whether node has the state member without the role, and nothing
-// suggests that the state dates from an old release.
+// mayHaveDroppedVote reports whether a node may still count toward the metadata quorum, although it
+// lacks the metadata-server role. Its metadata server state must be "member". The result is false
+// if that state may date from an old release, which gave it to every node.
 func mayHaveDroppedVote(pass *diagnosis.Pass, node *snapshots.Node) bool {
 	inferred := pass.Health.Evidence()
 	return lists.HasSorted(inferred.PossibleVoters(), node.ID) && !inferred.HasStaleMemberStates() &&
