@@ -10,8 +10,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// describeHolders returns one or two sentences that name the records of gap and the disks that have
-// them.
+// describeHolders returns one or two sentences about a range of records that is on no log server.
+// They name the records, and the nodes whose replicas have or may have them.
 func describeHolders(gap *durability.Hole) string {
 	count := len(gap.Holders)
 	switch {

@@ -114,17 +114,18 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	pass.ReportAs(says, finding)
 }
 
-// isHandover reports whether a second leader of the partition is only a cached status from before a
-// change of leader, as it is after a rolling restart: the capture also sampled the leaders, and
-// shows the partition as available.
+// isHandover reports whether a partition only seems to have two leaders, because one status was
+// cached before a change of leader, as happens after a rolling restart. It assumes so if the
+// capture has progress samples, and the partition is available.
 func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
 	state := pass.Health.Partitions.State(id)
 	isAvailable := state == health.Available || state == health.NoRedundancy
 	return pass.Capture.Progress != nil && isAvailable
 }
 
-// explainStall fills in finding for a leader that has applied its log up to the LSN applied, and
-// not the backlog records after it.
+// explainStall fills in the finding for a leader that has stopped applying its log, and returns the
+// verb phrase for the title. The arguments are the leader's node, the last LSN that it applied, and
+// the number of records that wait after that LSN.
 func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, finding *lint.Finding) (says lint.Predicate) {
 	says.One = "has a stalled leader"
 	says.Many = "have stalled leaders"

@@ -11,7 +11,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// forEachPartition is like inspect.ForEachNode, for the faults about the data of partitions.
+// forEachPartition returns a handler for a fault about the data of partitions. The handler calls
+// the given function once for each partition that the fault lists.
 func forEachPartition(report func(*diagnosis.Pass, *durability.Partition)) func(*diagnosis.Pass, *health.Condition) {
 	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		for _, id := range fault.Partitions {

@@ -17,8 +17,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// leaderPinPart is the part of the subject that tells a finding about a pin from one about a
-// freeze.
+// leaderPinPart is the value of lint.Subject.Part in a finding about a leader that is pinned to a
+// node. It distinguishes such a finding from one about a frozen election or placement.
 const leaderPinPart = "affinity"
 
 // PolicyFrozen reports that a partition's leader election or placement is frozen, or its leader is

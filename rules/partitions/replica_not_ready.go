@@ -195,8 +195,8 @@ func describeUnready(
 	return state, isOverdue || !isKnown
 }
 
-// explainStranded fills in finding for a stranded replica, and returns a verb phrase for what stops
-// it.
+// explainStranded fills in the finding for a replica that is behind its log and cannot read its
+// next record. It returns a verb phrase that names the obstacle, such as "cannot read segment 0_1".
 func explainStranded(pass *diagnosis.Pass, replica *sim.StrandedReplica, finding *lint.Finding) string {
 	processor := replica.Processor
 	finding.Pos = processor.Pos()
@@ -217,9 +217,9 @@ func explainStranded(pass *diagnosis.Pass, replica *sim.StrandedReplica, finding
 	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, absent)
 }
 
-// reportUnready reports that a replica of the partition id is not ready. It completes the given
-// finding, and uses the predicate in its title. If node is not 0, the finding also advises reading
-// that node's server log, and cites a matching error from that log if one was captured.
+// reportUnready completes and reports a finding that a replica of the given partition is not ready.
+// The argument says is the verb phrase for the title. If node is not 0, the finding also advises
+// reading that node's server log, and cites a matching error from that log if one was captured.
 func reportUnready(
 	pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID, says lint.Predicate, finding lint.Finding,
 ) {
