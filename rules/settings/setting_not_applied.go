@@ -47,8 +47,9 @@ func checkSettingNotApplied(pass *diagnosis.Pass) {
 	}
 }
 
-// compareWithRunningNodes returns, by node, the settings whose running value differs from config,
-// and the settings for which at least one node runs with the configured value.
+// compareWithRunningNodes compares config with the settings that the running nodes reported. The
+// first result lists, for each node, the settings whose value differs from config. The second is
+// the set of settings for which at least one node has the configured value.
 func compareWithRunningNodes(
 	pass *diagnosis.Pass, config *serverconfig.Server,
 ) (differing map[cluster.NodeID][]string, equal map[string]bool) {
