@@ -83,8 +83,9 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 	}
 }
 
-// explainOldSDK fills in finding with the effect of a protocol that is too old for release.
-// services are those whose latest revision the deployment serves.
+// explainOldSDK fills in the finding for a deployment whose service protocol is too old, with the
+// effect that this has on the given Restate release. The argument services lists the services whose
+// latest revision is in this deployment.
 func explainOldSDK(
 	release cluster.Release, deployment *schema.Deployment, services []*schema.ServiceRevision, finding *lint.Finding,
 ) {
@@ -107,8 +108,9 @@ func explainOldSDK(
 // must be at least one. The last action removes them.
 //
 // If some of them have not been superseded yet, an earlier action asks the operator to register new
-// deployments. Its text is the template register, filled in with the ids of those deployments.
-// servicesOf is the result of schema.Registry.ServicesByDeployment.
+// deployments. The second argument is the template for that action's text, and is filled in with
+// the ids of the deployments that are not superseded. servicesOf is the result of
+// schema.Registry.ServicesByDeployment.
 func replaceDeployments(
 	servicesOf map[text.Untrusted][]*schema.ServiceRevision, register message.Template, old ...schema.Deployment,
 ) (list actions.List) {
