@@ -120,8 +120,8 @@ func plannedActions(result *diagnosis.Result) []actions.Kind {
 	return kinds
 }
 
-// reportLines returns the report, without its steps, as sorted, normalized lines. originals maps
-// pseudonyms back to the original names.
+// reportLines returns the report, without its steps, as sorted, normalized lines. The given
+// replacer is applied to the text of the report, to turn pseudonyms back into the original names.
 func reportLines(report *diagnosis.Result, originals *strings.Replacer) (lines []string) {
 	// input that was not read is not copied either
 	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.ListedGap) bool {
