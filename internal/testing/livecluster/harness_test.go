@@ -77,6 +77,8 @@ type node struct {
 	isWorkerSuspended bool     // the node runs without its worker role
 	hasPendingEdit    bool     // the configuration file has changed since the process started
 	frozen            bool
+	isPoweredOff      bool          // the link of the node's host is down, until the next start
+	isIsolated        bool          // the process runs, but no other node and no client can reach it
 	runsOwnCluster    bool          // the process serves another cluster, so the client and the operator avoid it
 	diskLost          bool          // the data that the cluster expects on this node no longer exists
 	isVolumeNew       bool          // nothing is left of that data directory
@@ -325,12 +327,19 @@ func guard(program string, arguments ...string) *exec.Cmd {
 	return exec.Command("/bin/sh", append([]string{"-c", guardScript, "sh", program}, arguments...)...)
 }
 
-// Restart starts a node that is down or in a crash loop, with optional command-line flags.
+// Restart starts a node that is down or in a crash loop, with optional command-line flags. If the
+// host of the node is off, Restart first switches it on.
 func (c *Cluster) Restart(id int, flags ...string) {
 	c.t.Helper()
 	n := c.node(id)
 	if n.server != nil {
 		c.Kill(id)
+	}
+	if n.isPoweredOff {
+		if err := c.network.setLink(id, "up"); err != nil {
+			c.t.Fatalf("cannot switch the host of N%d on: %v", id, err)
+		}
+		n.isPoweredOff = false
 	}
 	command := slices.Concat(c.network.execPrefix(id), []string{c.server, "--config-file", c.Config(id)}, flags)
 	server := &unit{start: func() (*exec.Cmd, error) { return c.startServer(id, command) }}
@@ -371,6 +380,30 @@ func (c *Cluster) Supervise() {
 
 // Kill sends SIGKILL to a node and waits until it has exited. The node stays down.
 func (c *Cluster) Kill(id int) { <-c.node(id).server.stop(syscall.SIGKILL) }
+
+// PowerOff simulates a power failure of the hosts of the given nodes. After Kill, the address of a
+// node refuses connections, which proves that the node has stopped. After PowerOff, nothing responds
+// at that address, so the node could also be running behind a network partition. The nodes stay
+// down until Restart, and keep their disks.
+//
+// The cluster must have a network, because restate-lint considers every unresponsive node with a
+// loopback address to be down.
+func (c *Cluster) PowerOff(ids ...int) {
+	c.t.Helper()
+	if c.network == nil {
+		skipMissing(c.t, "switching a host off needs network namespaces, and those need root on Linux")
+	}
+	// The links go down first. Otherwise the kernel would reset the connections of a killed server.
+	for _, id := range ids {
+		if err := c.network.setLink(id, "down"); err != nil {
+			c.t.Fatalf("cannot switch the host of N%d off: %v", id, err)
+		}
+		c.node(id).isPoweredOff = true
+	}
+	for _, id := range ids {
+		c.Kill(id)
+	}
+}
 
 // Stop shuts a node down gracefully, which flushes its data to disk. The node stays down.
 func (c *Cluster) Stop(id int) {
@@ -544,10 +577,11 @@ func (c *Cluster) awaitAlive(id int) {
 	c.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND plain_node_id = 'N%d'", id))
 }
 
-// running returns the nodes whose process is running in this cluster, and not frozen.
+// running returns the nodes whose process is running in this cluster, and is neither frozen nor
+// isolated.
 func (c *Cluster) running() (nodes []*node) {
 	for i, n := range c.nodes {
-		if c.hasProcess(i+1) && !n.frozen && !n.runsOwnCluster {
+		if c.hasProcess(i+1) && !n.frozen && !n.isIsolated && !n.runsOwnCluster {
 			nodes = append(nodes, n)
 		}
 	}

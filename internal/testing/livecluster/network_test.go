@@ -12,6 +12,9 @@ import (
 // gateway is the host number of the test process in a network.
 const gateway = 254
 
+// maxHosts is the number of nodes for which a network has room.
+const maxHosts = 8
+
 // A network gives each node an address and a network namespace, so that links can be broken. A nil
 // network is the loopback interface.
 type network struct {
@@ -19,8 +22,8 @@ type network struct {
 	filters map[[2]int]string // packet filter by source and destination node
 }
 
-// newNetwork creates a bridge with eight namespaces. It returns nil if that fails: it needs root on
-// Linux.
+// newNetwork creates a bridge with maxHosts namespaces. It returns nil if that fails: it needs root
+// on Linux.
 func newNetwork(t testing.TB, seed uint64) *network {
 	t.Helper()
 	skipIfShort(t)
@@ -29,14 +32,17 @@ func newNetwork(t testing.TB, seed uint64) *network {
 	t.Cleanup(func() {
 		_ = ip("link", "delete", bridge)
 		for id := 1; ip("netns", "delete", n.name(id)) == nil; id++ {
+			// The unclosed connections of a host that is off keep its namespace, and thus this
+			// link, alive for a while. The next network with the same number needs the name.
+			_ = ip("link", "delete", n.outerLink(id))
 		}
 	})
 	if ip("link", "add", bridge, "type", "bridge") != nil ||
 		ip("address", "add", n.host(gateway)+"/24", "dev", bridge) != nil || ip("link", "set", bridge, "up") != nil {
 		return nil
 	}
-	for id := 1; id <= 8; id++ {
-		space, outside := n.name(id), fmt.Sprintf("%sv", n.name(id))
+	for id := 1; id <= maxHosts; id++ {
+		space, outside := n.name(id), n.outerLink(id)
 		for _, command := range [][]string{
 			{"netns", "add", space}, {"link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", space},
 			{"link", "set", outside, "master", bridge, "up"}, {"-netns", space, "address", "add", n.host(id) + "/24", "dev", "eth0"},
@@ -53,6 +59,14 @@ func newNetwork(t testing.TB, seed uint64) *network {
 func ip(arguments ...string) error { return exec.Command("ip", arguments...).Run() }
 
 func (n *network) name(id int) string { return fmt.Sprintf("rl%d-%d", n.number, id) }
+
+// outerLink returns the name of the interface that connects the namespace of a node to the bridge.
+func (n *network) outerLink(id int) string { return n.name(id) + "v" }
+
+// setLink sets the network interface of a node's host to the given state, "up" or "down".
+func (n *network) setLink(id int, state string) error {
+	return ip("-netns", n.name(id), "link", "set", "eth0", state)
+}
 
 // host returns the IP address of a node.
 func (n *network) host(id int) string {

@@ -117,7 +117,7 @@ type fault struct {
 
 var faults = map[string]fault{
 	"none":       {false, true, func(*trial, []int) {}},
-	"killed":     {false, true, func(t *trial, v []int) { t.Kill(v[0]) }},
+	"killed":     {false, true, func(t *trial, v []int) { t.killTogether(v[:1]) }},
 	"two-killed": {false, true, func(t *trial, v []int) { t.killTogether(v[:2]) }},
 	"all-killed": {false, true, (*trial).killTogether},
 	"stopped":    {false, true, func(t *trial, v []int) { t.Stop(v[0]) }},
@@ -134,8 +134,16 @@ var faults = map[string]fault{
 	"full-disk":  {inject: func(t *trial, v []int) { t.exhaustDisk(v[0]) }},
 	"no-role":    {inject: func(t *trial, v []int) { t.dropRole(v[0], "log-server") }},
 	"wiped":      {inject: func(t *trial, v []int) { t.restartWiped(v[0]) }},
-	"lost":       {inject: func(t *trial, v []int) { t.loseNode(v[0]) }},
-	"removed":    {inject: func(t *trial, v []int) { t.forceOut(v[0]) }},
+	"lost": {inject: func(t *trial, v []int) {
+		t.killTogether(v[:1])
+		t.loseNode(v[0])
+	}},
+	"removed": {inject: func(t *trial, v []int) {
+		t.mustRun(fmt.Sprint("metadata-server remove-node N", v[0]))
+		t.killTogether(v[:1])
+		t.lost[v[0]] = true
+		t.forceRemoval(v[0])
+	}},
 	"wrong-address": {inject: func(t *trial, v []int) {
 		t.node(v[0]).advertised = fmt.Sprintf("http://%s:%d/", t.node(v[0]).host, freePort(t.t))
 		t.reconfigure(v[0])
@@ -159,7 +167,8 @@ type draw struct {
 	isTrimmed, hadFailover     bool
 	isIdle                     bool // no request is sent between the fault and the end of the capture
 	isCapturedOnNode           bool
-	kills                      int // nodes that whatif is asked about
+	powersOff                  bool // killTogether switches the hosts off
+	kills                      int  // nodes that whatif is asked about
 	skew, duration             time.Duration
 }
 
@@ -193,6 +202,7 @@ func drawTrial(t *testing.T, seed uint64) draw {
 	for _, i := range r.Perm(nodes) {
 		d.victims = append(d.victims, i+1)
 	}
+	d.powersOff = r.IntN(2) == 0
 	if d.experiment == "timeline" && !faults[d.fault].isTransient {
 		d.experiment = "plan"
 	}
@@ -235,7 +245,7 @@ type trial struct {
 // run starts the drawn cluster, gives it a history, and adds the results of the experiment to counts.
 func (d draw) run(t testing.TB, counts tally) {
 	var network *network
-	if faults[d.fault].needsNetwork {
+	if faults[d.fault].needsNetwork || d.powersOff {
 		network = newNetwork(t, d.seed)
 	}
 	repository := newBucket(t, network.host(gateway)).settings() + rareSnapshots
@@ -248,7 +258,7 @@ func (d draw) run(t testing.TB, counts tally) {
 		trial.trimLogs()
 	}
 	if d.hadFailover && d.experiment != "timeline" { // the logs would show an outage that no client saw
-		c.Kill(d.victims[1])
+		trial.killTogether(d.victims[1:2])
 		c.settle()
 		trial.heal()
 	}
@@ -256,7 +266,13 @@ func (d draw) run(t testing.TB, counts tally) {
 	experiments[d.experiment](trial)
 }
 
+// killTogether kills the given nodes at the same time. In half of the trials it switches their hosts
+// off, unless the machine cannot create network namespaces.
 func (t *trial) killTogether(ids []int) {
+	if t.powersOff && t.network != nil {
+		t.PowerOff(ids...)
+		return
+	}
 	for _, id := range ids {
 		_ = t.node(id).process().Kill() // it may have exited already
 	}

@@ -415,6 +415,7 @@ func (op *operator) restoreConnectivity() {
 		}
 	}
 	for i, n := range op.nodes {
+		n.isIsolated = false
 		if n.advertised != "" {
 			n.advertised = ""
 			op.reconfigure(i + 1)
