@@ -126,6 +126,8 @@ var (
 // allows reports whether answer lets the operator stop the node now.
 func (r *permissionReader) allows(answer string) bool {
 	answer = strings.Join(strings.Fields(answer), " ")
+	// This phrase describes every host that is off. It does not mean that a replica is behind.
+	answer = strings.ReplaceAll(answer, "either down or behind a network partition", "")
 	if stalled := stalledPattern.FindString(answer); stalled != r.stalled {
 		r.stalled, r.stalledSince = stalled, time.Now()
 	}
