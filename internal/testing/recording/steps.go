@@ -124,6 +124,9 @@ type Situation struct {
 	// StayDown are the nodes that the operator does not start yet, although their disks exist. If
 	// there are any, the operator also skips the steps for which Step.CanWait is true.
 	StayDown []int `json:"stay_down,omitempty"`
+	// HasStartFailed is true if the nodes that the plan starts do not come up. The operator then
+	// skips each step that has the check actions.StartsSucceeded.
+	HasStartFailed bool `json:"start_failed,omitempty"`
 	// Note is a rule whose findings the operator resolves even if they are only notes.
 	Note string `json:"note,omitempty"`
 	// IsUnprovisioned is true if the cluster has never been provisioned.
@@ -159,6 +162,9 @@ func (s Situation) usesKeptDisk(step Step) bool {
 }
 
 func (s Situation) applies(step Step) bool {
+	if s.HasStartFailed && slices.Contains(step.Checks, string(actions.StartsSucceeded)) {
+		return false
+	}
 	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
 		return slices.Contains(s.Lost, int(id))
 	})
@@ -166,7 +172,7 @@ func (s Situation) applies(step Step) bool {
 	switch step.Action {
 	case actions.ProvisionCluster:
 		return s.IsUnprovisioned
-	case actions.StartNodes:
+	case actions.StartNodes, actions.StartIfExited:
 		return !slices.ContainsFunc(step.Nodes(), func(id int) bool { return slices.Contains(s.StayDown, id) })
 	case actions.StartAtFreeAddress:
 		return hasOwnServer
