@@ -27,7 +27,12 @@ func firstNode(roles []string, settings string) *node {
 
 // startFirstNode starts a cluster of one node with all roles. See grow.
 func startFirstNode(t testing.TB, settings string) *Cluster {
-	c := newCluster(nil, t, "1.8.1", 1)
+	return startFirstNodeOn(nil, t, settings)
+}
+
+// startFirstNodeOn is like startFirstNode, but gives each node its own address in network.
+func startFirstNodeOn(network *network, t testing.TB, settings string) *Cluster {
+	c := newCluster(network, t, "1.8.1", 1)
 	c.addNodes([]*node{firstNode(nil, settings)})
 	c.WaitHealthy()
 	return c

@@ -35,6 +35,8 @@ type scenario struct {
 	start func(t testing.TB, settings string) *Cluster
 	// hosts replaces nodes, for a cluster whose links can be broken. It has the roles of each node.
 	hosts [][]string
+	// startOnHosts is like start, for a cluster whose hosts can be switched off or isolated.
+	startOnHosts func(network *network, t testing.TB, settings string) *Cluster
 	// setUp causes the fault, if there is one. It never asks restate-lint.
 	setUp func(*operator)
 	run   func(*operator)
@@ -75,7 +77,7 @@ func TestRecordings_HaveScenarios(t *testing.T) {
 func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 	err = outcomeOf(t, func(t testing.TB) {
 		var network *network
-		if s.hosts != nil {
+		if s.hosts != nil || s.startOnHosts != nil {
 			if network = newNetwork(t, rand.Uint64()); network == nil {
 				skipMissing(t, "network namespaces need root on Linux")
 			}
@@ -86,6 +88,8 @@ func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 		switch release := cmp.Or(s.release, "1.8.1"); {
 		case s.start != nil:
 			cluster = s.start(t, repository)
+		case s.startOnHosts != nil:
+			cluster = s.startOnHosts(network, t, repository)
 		case s.hosts != nil:
 			cluster = newCluster(network, t, release, 0)
 			cluster.startNodes(nodesWithRoles(repository, s.hosts), "--log-replication", "2", "--partition-replication", "2")
