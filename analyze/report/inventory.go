@@ -177,7 +177,8 @@ func FormatGapSource(gap analyze.ListedGap) string {
 
 // IsExpectedGap reports whether the given document may be missing even from the capture of a
 // healthy cluster. There are two such cases. The schema registry is null if no service is deployed,
-// and Restate's document rule_book does not exist up to Restate 1.7.
+// and the document rule_book is absent from exports up to Restate 1.7, because restatectl cannot
+// print it.
 func IsExpectedGap(gap analyze.ListedGap) bool {
 	hasNoDeployments := gap.Kind == string(documents.SchemaRegistry) && gap.Null
 	return hasNoDeployments || gap.Kind == "rule_book"
