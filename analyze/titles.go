@@ -119,7 +119,7 @@ func (r *Result) TitleOf(findings []*lint.Finding) string {
 //
 // Logs and partitions with the same problem share a sentence. Some findings have a more detailed
 // title, which says for example which node holds the only replica. If there are at most three such
-// titles, they are kept as they are, and come first.
+// findings, their titles are kept as they are, and come first.
 func (r *Result) FullTitleOf(findings []*lint.Finding) string {
 	own, plain := lists.Split(findings, hasOwnWording)
 	if len(own) > maxJoinedTitles {
