@@ -33,9 +33,9 @@ func newObservation(result *analyze.Result, taken Window) *observation {
 	return o
 }
 
-// seenAt updates o.taken when another capture with the same content is added. taken is the time of
-// that capture. If the modified_at of the nodes configuration lies within that time, it becomes the
-// lower bound of o.taken.
+// seenAt updates o.taken for a capture with the content of o, whether the first or a repetition.
+// taken is the time of that capture. If the modified_at of the nodes configuration lies within that
+// time, it becomes the lower bound of o.taken.
 func (o *observation) seenAt(taken Window) {
 	o.taken = Window{max(o.taken.Earliest, taken.Earliest), taken.Latest}
 	if modified := nodesModifiedAt(o.Snapshot); modified <= taken.interval().end() {

@@ -297,7 +297,7 @@ func redateRetries(samples []*Sample) {
 // lateRead estimates when the export s was really read, assuming that it was retried. The export
 // was read after the modified_at that it contains, and before the next capture with newer metadata.
 // It was also read after any full capture whose metadata is no older than that of the preceding
-// sample, and no newer than that of s.
+// sample, but older than that of s.
 //
 // previous is the preceding sample, or nil, and later are the samples that follow s. The result is
 // zero if nothing gives a lower bound.

@@ -260,8 +260,9 @@ func (cv *clusterView) newStoppage(c census, until Time, isTotal bool) stoppage 
 }
 
 // mayLackRecovery reports whether no node worked during s, and the cluster may have partitions that
-// the server logs never mention. Nothing then shows when these partitions served again.
-// capturedPartitions is the number of partitions that the captures show, or 0.
+// the server logs never mention. Nothing then shows when these partitions served again. The result
+// is false if s has no end, or if the nodes were only paused. capturedPartitions is the number of
+// partitions that the captures show, or 0.
 func (cv *clusterView) mayLackRecovery(s stoppage, capturedPartitions int) bool {
 	if !s.isTotal || s.To == 0 || s.isTotalBy(Paused) {
 		return false

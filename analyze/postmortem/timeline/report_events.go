@@ -182,10 +182,10 @@ func (e *Event) isAlarming() bool {
 func (e *Event) isTurningPoint() bool { return e.IsHarmful() || e.Error != "" || e.Effect != "" }
 
 // repeatsTable reports whether the event adds nothing to the row of its incident in the table of
-// incidents. That is so for the beginning of an error, for a restore or a replacement of the
-// cluster, and for most ends of errors. The exception is the end of an error that is an incident of
-// its own, if its Ending is not simply Resolved. (The change that resolved an error has its own
-// event.)
+// incidents. That is so for the beginning of an error, for a restore or other older metadata, for a
+// replacement of the cluster, and for most ends of errors. The exception is the end of an error
+// that is an incident of its own, if its Ending is not simply Resolved. (The change that resolved
+// an error has its own event.)
 func (e *Event) repeatsTable() bool {
 	if e.Kind == kindErrorEnded {
 		return !e.period.standsAlone || e.period.Ending == Resolved
