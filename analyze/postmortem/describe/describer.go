@@ -170,9 +170,9 @@ func (d *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	return described
 }
 
-// evaluateNodeset completes the description of the loglet in segment i of the log. For each member,
-// it records whether the member counts in quorums, accepts writes and may respond. If the states of
-// all members are known, it also sets described.Quorums.
+// evaluateNodeset completes the description of the loglet in segment i of the log. For each member
+// whose state is known, it records whether the member counts in quorums, accepts writes and may
+// respond. If all states are known and the replication is valid, it also sets described.Quorums.
 func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int) {
 	placement := log.Segments[i].Placement
 	checker := cluster.NewChecker(d.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)

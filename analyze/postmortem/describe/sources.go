@@ -28,8 +28,8 @@ type Source struct {
 	Complete bool `json:"complete"`
 }
 
-// A Store describes a database whose files are in the capture, such as that of etcd or the data
-// directories of metadata servers.
+// A Store describes a database or bucket whose files are in the capture, such as the database of
+// etcd or the data directories of metadata servers.
 type Store struct {
 	Store  text.Untrusted `json:"store"`
 	Kind   string         `json:"kind"`
