@@ -9,7 +9,7 @@ import (
 )
 
 // A Join records that a server process became a member of a cluster. Callers use the joins to sort
-// logs by cluster before they call [Merge], which accepts only the logs of one cluster.
+// logs by cluster before they call [Merge], which must not be given several clusters.
 type Join struct {
 	// Time is when the process started or, if the log lacks its start, when it joined.
 	Time Time
