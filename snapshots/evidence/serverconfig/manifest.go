@@ -117,8 +117,8 @@ var manifestStructures = [][]func() *regexp.Regexp{
 	},
 }
 
-// hasManifestStructure reports whether the keys of file identify it as a compose file or a
-// Kubernetes manifest. It does not matter whether the file starts a Restate server.
+// hasManifestStructure reports whether the keys of file identify it as a compose file, a Kubernetes
+// manifest or the values of a Helm chart. It does not matter whether it starts a Restate server.
 func hasManifestStructure(file []byte) bool {
 	for _, patterns := range manifestStructures {
 		if lists.All(patterns, func(pattern func() *regexp.Regexp) bool { return pattern().Match(file) }) {
