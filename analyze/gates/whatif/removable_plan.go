@@ -147,8 +147,8 @@ func (r *removalChecker) dependsOnRepairs(leaving diagnosis.NodeList, blockers [
 }
 
 // hasOtherDamage reports whether the logs have a problem that removing the given nodes does not
-// repair: logs of the local provider remain, or segments are under-replicated because of another
-// node. Any node may then hold the last copy of some data.
+// repair: partitions have moved away from the node that stores their local logs, or segments are
+// under-replicated because of another node. Any node may then hold the last copy of some data.
 func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
 	return r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
 }
