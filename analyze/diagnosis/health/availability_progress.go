@@ -180,10 +180,10 @@ func (a *assessor) countReachedLeaders() (reached map[cluster.NodeID]int, total 
 	return reached, len(ingresses)
 }
 
-// advancesWithScheduler reports whether partition id applied records, and its leader cannot have
-// the option that disables the scheduler. lost is the failed query for the nodes' settings. The
-// option is ruled out if the query failed only for other nodes, or if the leader's release lacks
-// the option.
+// advancesWithScheduler reports whether partition id applied records, and the missing settings
+// cannot hide that its leader has the option that disables the scheduler. lost is the failed query
+// for the nodes' settings. It cannot hide the option if it failed only for other nodes, or if the
+// leader's release lacks the option.
 func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvidence) bool {
 	facts := a.evidence
 	if facts.ObservedAvailability(id) != sim.Yes {

@@ -352,6 +352,9 @@ func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
 // returned no rows for the nodes in missing. Either the link to these nodes is broken, or the nodes
 // consider each other dead because of clock skew. Such a gap counts as an observation of the fault,
 // from which the simulation derives the availability.
+//
+// If missing is empty, the whole query failed. That counts as explained only for the tables of
+// loglets and settings, if no admin node is known to run and the capture has sampled the progress.
 func isExplainedByFault(facts *sim.ClusterEvidence, table documents.Kind, missing []cluster.NodeID) bool {
 	if len(missing) == 0 {
 		// Only admin nodes serve SQL. Without one, the ingress reads take the place of these
