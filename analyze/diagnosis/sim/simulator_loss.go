@@ -69,7 +69,8 @@ func (l Loss) Effects(yield func(Effect) bool) {
 
 // LeavesUnknown reports whether the availability of the metadata store, a log or a partition is
 // unknown after the failure. Unlike Loss.Uncertain, it also counts those whose availability was
-// already unknown before.
+// already unknown before. It ignores those that were already unavailable, and is always true if
+// l.Incomplete is set.
 func (l Loss) LeavesUnknown() bool {
 	for effect := range l.Effects {
 		if effect.After.Unanimous == Unknown && effect.Before != No {
