@@ -197,9 +197,9 @@ func (m *model) hasNoSurvivingRecord(segment noderefs.Segment) bool {
 }
 
 // clusterServes guards the start of a stand-in, an empty log server with the id of an absent node.
-// It requires that the captured cluster is available, and that no log server is starting or
-// impaired. It also fails if an earlier step has had to bring back a node, because the plan only
-// assumes that this step succeeds.
+// It requires that the captured cluster is available or merely degraded, and that no log server is
+// starting or impaired. It also fails if an earlier step has had to bring back a node, because the
+// plan only assumes that this step succeeds.
 var clusterServes = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		isServing := model.status.Service == health.ServiceAvailable || model.status.Service == health.Degraded
