@@ -88,8 +88,11 @@ func (r *Result) healthOutcome() outcome.Outcome {
 }
 
 // asksAboutHealth reports whether the selected rules could miss a finding if the health of the
-// cluster is unknown. That is so if one of them reports faults of the cluster (see Checks.OnFault),
-// or uses the diagnosis and lacked evidence. results are the results of these rules.
+// cluster is unknown. The argument results holds the results of running these rules.
+//
+// Only a rule that reads the assessment of the cluster's health (see Checks) can miss such a
+// finding. It counts if it reports faults of the cluster (see Checks.OnFault), or if its result is
+// marked as Incomplete.
 func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 	for _, result := range results {
 		checks, needsDiagnosis := analyze.FindRule(selected, result.Rule).WithModel.(Checks)
