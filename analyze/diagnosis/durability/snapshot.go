@@ -207,8 +207,10 @@ func (s *Sources) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 	return s.allSequencersHaveReplicas(lsn)
 }
 
-// allSequencersHaveReplicas reports whether the chain names the sequencers of the record lsn and of
-// all later records, and each of these nodes reported a replica.
+// allSequencersHaveReplicas reports whether a replica of the partition was reported on every node
+// that has been the sequencer of the partition's log, from the record at lsn onward. It returns
+// false if one of these sequencers is unknown, for example because the segment that contained lsn
+// is no longer in the log's chain.
 func (s *Sources) allSequencersHaveReplicas(lsn cluster.LSN) bool {
 	for _, segment := range slices.Backward(s.Log.Segments) {
 		sequencerHasReplica := segment.Placement != nil && s.processorOn(segment.Sequencer.ID) != nil
