@@ -25,9 +25,10 @@ type aim struct {
 	standsApart bool
 }
 
-// aims provides an aim for every action. Consecutive steps that repair the same problems share a
-// title, that of whichever of their aims comes first in this list. A purpose is therefore listed
-// before the aims that only serve it.
+// aims is the table of the titles under which a report prints steps. Every action belongs to one
+// entry (see aimOf). Consecutive steps that repair the same problems can share one title. If they
+// belong to different entries, the entry that comes first in the table wins. An entry for an end
+// result is therefore listed before the entries for steps that only help to reach it.
 var aims = []aim{
 	{title: "Check the result", standsApart: true, kinds: []actions.Kind{actions.CheckAgain}},
 	{title: "Leave the rest for the next report", standsApart: true, phases: []phase{phaseRecapture}},
@@ -128,8 +129,10 @@ func haveOneGoal(a, b actions.Step) bool {
 	return a.Branch == b.Branch && slices.Equal(a.Problems, b.Problems) && !standApart
 }
 
-// goalTitle returns the title for a non-empty group of steps: that of their first aim in the list
-// aims, filled in with the nodes of the steps that have this aim.
+// goalTitle returns the title for a non-empty group of steps. Each step has an aim, which is an
+// entry in the table aims. Of these entries, the one that comes first in the table provides the
+// title. Its placeholder is filled with the nodes of the steps that have this aim, or with the
+// words "the nodes" if there are none.
 func goalTitle(steps []actions.Step) string {
 	main := slices.Min(lists.Map(steps, aimOf))
 	var nodes []cluster.NodeID

@@ -36,11 +36,12 @@ type earlyEnd struct {
 // ending early is not safe, for example because the next report might not plan the omitted steps
 // again.
 //
-// The goals of p must be those of the command check. A command such as removable needs its whole
-// plan.
+// Call it only on a plan for `restate-lint check`. Other commands, such as `restate-lint
+// removable`, need their whole plan.
 //
-// The shorter plan is computed from scratch, because its steps are worded differently without the
-// fork.
+// The shorter plan is computed from scratch, not cut from p. The reason is that p may split into
+// two branches, by whether old disks still exist (see planFork), and the steps are worded
+// differently in a plan without these branches.
 func (p *Plan) UpToNextCapture() *Plan {
 	if !p.start.model.runsAhead(p.numbered) {
 		return p
