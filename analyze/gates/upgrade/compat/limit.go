@@ -137,10 +137,14 @@ func FeatureLimit(kind Kind, name string) (limit Limit) {
 
 const storageLimitID = "storage-features"
 
-// StorageLimit returns the limit of a partition that has exactly the given storage features, in
-// ascending order. The limit depends on the combination, and on the order of the migrations, which
-// a capture does not show. A combination that was not measured gets the strictest limit of its
-// features. If one of them is unknown, so is the limit.
+// StorageLimit returns which Restate releases can run on a partition's local database that has
+// exactly the given storage features. The names must be sorted in ascending order.
+//
+// The answer comes from recorded experiments with upgraded clusters. It depends on the combination
+// of features, and on the order in which the database was migrated to them. A capture does not
+// record that order, so the result may be marked IsAmbiguous. If no experiment had this
+// combination, the result is the strictest limit of the individual features. If one of the features
+// occurs in no experiment, the result is the zero Limit, which means unknown.
 func StorageLimit(names []string) Limit {
 	t := measured()
 	// A newly provisioned cluster is left out, because its cluster features restrict it as well.
