@@ -449,7 +449,8 @@ func (h *historian) recordHealthyTime(now *observation) {
 	}
 }
 
-// maxWitnesses limits the captures that stay in memory to date the beginning of later errors.
+// maxWitnesses is the maximum length of historian.witnesses. These earlier captures are kept in
+// memory so that, when an error appears, they can prove at what time it had not begun yet.
 const maxWitnesses = 8
 
 // lastWitness returns the latest of the witnesses for which matches is true, or nil.

@@ -368,8 +368,10 @@ func withoutLocalTimes(samples []*Sample) []*Sample {
 	return samples
 }
 
-// maxExportDelay is how far the time in a name may be from the export, as when a job retries. It is
-// less than the offset of any time zone.
+// maxExportDelay is the largest expected difference between the timestamp in a capture's file or
+// folder name and the time at which the capture was really taken. The two differ when a job
+// retries, for example. The value is less than the offset of any time zone from UTC, so that
+// findMisdated can still detect names that use local time.
 const maxExportDelay = 10 * minute
 
 // findMisdated returns a sample whose time comes from a name without a time zone, and contradicts

@@ -133,9 +133,14 @@ func (o *loggedOutage) beginsWithAllNodes() bool {
 	return slices.ContainsFunc(startingNear(o.stoppages, o.From), func(s stoppage) bool { return s.isTotal })
 }
 
-// isHandover reports whether the outage began with a change of leader or of segment while most
-// nodes worked, so that the logs show its real start. A long wait for a segment does not count,
-// because it may be the end of a longer outage.
+// isHandover reports whether the outage looks like a change of a partition's leader, or of a log's
+// open segment, while enough nodes were working. The caller then trusts the start time in the
+// server logs, even if these are incomplete.
+//
+// An outage qualifies if it begins with a logged event of a leader or candidate, and cannot have
+// begun earlier. It also qualifies if it is shorter than minNotableOutage, and either its length is
+// certain or the partitions were waiting for a new segment (see isSegmentWait). A longer wait of
+// that kind is not enough, because it may be only the last part of an outage.
 func (o *loggedOutage) isHandover() bool {
 	isShort := o.length() < minNotableOutage && (!o.AtLeast || o.isSegmentWait())
 	return len(o.stoppages) == 0 && (isShort || o.beginsWithLeader && !o.hasOpenStart())

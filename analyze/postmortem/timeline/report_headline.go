@@ -333,10 +333,13 @@ func (t *Timeline) risksConnectedTo(worst *Incident) []*Incident {
 	return connected
 }
 
-// continuesRisk reports whether the input shows no break between the risk earlier and the risk i,
-// which must not begin before earlier. That is so if i had begun by the time of the capture that
-// shows the end of earlier. If that capture could not have shown i, for example because it is an
-// export, a capture within maxBridgedGap after it counts too.
+// continuesRisk reports whether the receiver, a risk to data, follows the given earlier risk
+// without a proven break. The receiver must not be the first of the two to begin.
+//
+// There is no break if the receiver had certainly begun by the latest time at which the earlier
+// risk may have ended, or by its last sighting if it has not ended. A delay of up to maxBridgedGap
+// after that end is allowed if the two risks may have overlapped. For example, the capture that
+// proves the end may be an export, which cannot reveal every kind of risk.
 func (i *Incident) continuesRisk(earlier *Incident) bool {
 	begunBy := i.Certain().Earliest
 	if begunBy <= max(earlier.Certain().Latest, earlier.Ended.Latest) {
