@@ -61,10 +61,12 @@ type datedFolder struct {
 // For example, if "2026-12-01/prod" has a golden file, and the folder "2026-12-02" exists but is
 // empty, it returns "2026-12-02".
 //
-// Such a path lies in a searched directory, and differs only in its date from the name of a golden
-// file, or from a leading part of that name. None of the given inputs lies at or below it. If a
-// searched directory is itself dated, the result also includes the captures that findAbsentFromDay
-// reports as missing from it.
+// The expected names are those of the golden files and of their parent folders, with any date in
+// place of the original one. A path in a searched directory counts as failed if it has an expected
+// name, but none of the given inputs lies at or below it.
+//
+// A searched directory may itself have such a name. The result then also includes the captures that
+// are missing from that directory (see findAbsentFromDay).
 func (s *Search) findFailedInSeries(inputs []string) (failed []string) {
 	bySeries := make(map[string][]datedFolder)
 	for _, name := range s.stored {
