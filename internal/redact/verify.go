@@ -63,8 +63,10 @@ func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []loa
 // unescapes are the pairs for strings.NewReplacer that undo the escaping of names in a report.
 var unescapes = []string{`\x24`, "$", `\x60`, "`"}
 
-// restorer returns a replacer that applies unescapes, and turns each pseudonym into its original in
-// lower case, truncated as in a report.
+// restorer returns a replacer that makes the report on a redacted capture comparable with the
+// report on the original. It replaces each pseudonym with the original text in lower case. If a
+// report would truncate that text because of its length, the truncated form is used. The replacer
+// also undoes the escape sequences that are listed in the variable unescapes.
 func (p *pseudonymizer) restorer() *strings.Replacer {
 	pairs := slices.Clone(unescapes)
 	for pseudonym, content := range p.originals {
