@@ -53,9 +53,10 @@ func (d *PendingDocument) requireFields(keys ...string) *mismatch {
 	return missingKeys(int(d.Offset), lists.Filter(keys, func(key string) bool { return !d.SeenFields[key] })...)
 }
 
-// requireVariant returns a mismatch if v, an object whose only key selects a variant, as in
-// {"Node": …}, lacks the given key. An object with exactly one other key is accepted, because a
-// later release may add variants.
+// requireVariant checks a JSON object that encodes one variant of an enum, such as {"Node": …}. It
+// returns nil if v contains the given key. It also returns nil if v has a single key with another
+// name, because a later release may add variants. For any other object, it returns a mismatch. A
+// value that is not an object is accepted.
 func requireVariant(v gjson.Result, key string) *mismatch {
 	if found := requireKeys(v, key); found != nil && v.Get("@keys.#").Int() != 1 {
 		return found
