@@ -37,8 +37,9 @@ func nextIsDump(scanner *text.Scanner) bool {
 	return nextHasAnyField(scanner, "written_by", "idents", "dialed", "nodes_probed")
 }
 
-// readDump parses the status dump at the position of the scanner of tables, and adds the dump's SQL
-// tables to tables. After an error, the rest of the source cannot be read.
+// readDump parses the status dump that begins at the current position of tables.scanner. It adds
+// the SQL tables of the dump to the given resultReader, and returns a dumpReader with the other
+// content. After an error, the rest of the source cannot be read.
 func readDump(tables *resultReader) (*dumpReader, error) {
 	dump := &dumpReader{
 		scanner: tables.scanner,
