@@ -291,9 +291,13 @@ func requirementsOf(name string, value any) (needs []requirement) {
 	return needs
 }
 
-// MergeMountedFiles adds to each container the settings of the files that it uses, if these are
-// among servers. The container's own settings take precedence. It modifies servers, and returns
-// them without the env files that were merged.
+// MergeMountedFiles copies the settings of configuration files and env files into the containers
+// that use these files. A container's own settings take precedence. Each element of the given list
+// represents either a container or a file. If a container uses a file that is not in the list, its
+// HasExternalSettings is set.
+//
+// MergeMountedFiles modifies the list and its elements, and returns the list without the env files
+// that were merged.
 func MergeMountedFiles(servers []*Server) []*Server {
 	for _, server := range servers {
 		for _, name := range server.MountedFiles() {
