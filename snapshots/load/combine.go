@@ -54,9 +54,9 @@ func (s *search) attach(capture *candidate, dir *folder, others []*candidate) {
 	}
 }
 
-// adoptOnlyStore merges a copy of a metadata store that lies in a subfolder into the given capture.
-// below lists the captures that were found in the subfolders, and the copy is one of them.
-// adoptOnlyStore returns the ones that remain separate.
+// adoptOnlyStore merges a copy of a metadata store from a subfolder into the given capture. The
+// argument below holds what the search found in the subfolders, where such a copy counts as a
+// capture of its own. The result is that list without the merged copy.
 //
 // Nothing is merged if there is a second copy, in a subfolder or in the capture itself, or if the
 // subfolder with the copy contains another capture.

@@ -68,9 +68,12 @@ func IsNeverSearched(name string) bool {
 // as the go command does. Their captures may be broken on purpose.
 const testdataDir = "testdata"
 
-// list reads the entries of dir, unless it has done so before, and returns dir. It omits the
-// entries that are never searched. A special file, such as a named pipe, is listed only if it is
-// named like a document, so that it becomes a gap. It is never opened.
+// list reads the entries of dir into dir.files and dir.folders, unless it has done so before, and
+// returns dir. It omits the entries that a search skips, such as hidden files.
+//
+// A special file, such as a named pipe, is included only if its name is that of a metadata
+// document, such as nodes_config.json. It is never opened, but is reported as input that could not
+// be read.
 func (s *search) list(dir *folder) *folder {
 	if dir.isListed {
 		return dir
