@@ -111,12 +111,16 @@ var unreadableRoles = map[fileRole]error{
 // files. Its groups are the original name without a compression extension, and that extension.
 var encryptedNamePattern = text.LazyRegexp(`(?i)^(.+?)(\.(?:gz|zst|xz|bz2|lz4))?\.(?:age|gpg|pgp|asc|enc)$`)
 
+// pgpSignaturePrefix begins a detached signature, such as that of a download in app.tar.gz.asc. Such
+// a file is named like an encrypted archive, but contains no capture.
+const pgpSignaturePrefix = "-----BEGIN PGP SIGNATURE-----"
+
 // isEncryptedEvidence reports whether the file name in fsys is named like an encrypted document,
 // status dump or archive, such as nodes_config.json.age or prod.tar.gz.gpg. A search reports such a
 // file, because the run would otherwise pass without checking that cluster.
 //
 // It returns false if the decrypted file lies beside it, or a folder into which the archive was
-// extracted. That also covers a detached signature, which has the same kind of name.
+// extracted. That also covers a binary signature, which has the same kind of name.
 func isEncryptedEvidence(fsys fs.FS, name string) bool {
 	match := encryptedNamePattern().FindStringSubmatch(name)
 	if match == nil {
@@ -162,7 +166,7 @@ func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 	switch {
 	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
 		return roleLFSPointer
-	case isEncryptedEvidence(fsys, name):
+	case isEncryptedEvidence(fsys, name) && !bytes.HasPrefix(head, []byte(pgpSignaturePrefix)):
 		return roleEncrypted
 	case storescan.IndicatesRocksDB(fsys, name):
 		return roleDatabase

@@ -113,6 +113,8 @@ func TestFind_ReportsEncryptedFileOnlyIfEvidenceIsMissing(t *testing.T) {
 		"a compressed database":  {fileTree{"c/users.sql.gz.gpg": "x"}, false},
 		"a decrypted document":   {fileTree{"c/p/nodes_config.json.age": "x", "c/p/nodes_config.json": smallNodes}, false},
 		"a signed archive":       {fileTree{"c/p.tar.gz.asc": "x", "c/p.tar.gz": archive}, false},
+		"a signature alone":      {fileTree{"c/p.tar.gz.asc": "-----BEGIN PGP SIGNATURE-----\n"}, false},
+		"an armored archive":     {fileTree{"c/p.tar.gz.asc": "-----BEGIN PGP MESSAGE-----\n"}, true},
 		"an extracted archive":   {fileTree{"c/p.tar.gz.gpg": "x", "c/p/doc": smallNodes}, false},
 		"a failed extraction":    {fileTree{"c/p.tar.gz.gpg": "x", "c/p": emptyDir}, true},
 		"a folder kept for Git":  {fileTree{"c/p.tar.gz.gpg": "x", "c/p/.gitkeep": ""}, true},
