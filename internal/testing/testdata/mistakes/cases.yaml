@@ -48,3 +48,11 @@
   exit: [0]
   says: ['metadata-corrupt']
   never: ['(?i)incomplete', 'Correct the file']
+
+# The verdict names a file once, even if it has both kinds of mistake.
+- run: check ../../../../snapshots/examples/minimal
+  edit:
+    - {files: nodes_config.json, replace: '"name": "n1"', with: '"name": "n1", "name": "n1"'}
+    - {files: nodes_config.json, replace: '"http-ingress", "log-server"', with: '"http-ingress", "logserver"'}
+  exit: [3]
+  says: ['nodes_config\.json is damaged, and has an unknown value']
