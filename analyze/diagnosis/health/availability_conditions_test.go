@@ -35,6 +35,8 @@ func TestCannotReplay_Decisions(t *testing.T) {
 		{"nothing is flushed", grown, nodes{5}},
 		{"the host of the member is off",
 			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.HostOff(5), given.Flushed(0, 0)), nodes{5}},
+		{"the member responds to the capture, but is cut off from its peers",
+			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0), cutOff(5)), nodes{5}},
 		{"the member runs", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), nil},
 		{"the leader has flushed the segment", given.All(grown, given.Flushed(100, 0)), nil},
 		{"the follower has flushed the segment", given.All(grown, given.Flushed(0, 100)), nil},
@@ -65,6 +67,26 @@ func TestCannotReplay_Decisions(t *testing.T) {
 	t.Run("the failure is only assumed", func(t *testing.T) {
 		if Assess(given.Cluster(t, given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), 5).Has(CannotReplay) {
 			t.Error("Has(CannotReplay) = true, want false")
+		}
+	})
+}
+
+// cutOff puts a network partition between the node id and all others. Every node responds to the
+// capture, and reports that it cannot connect to the nodes on the other side, and considers them dead.
+func cutOff(id cluster.NodeID) given.Fact {
+	return given.Capture(func(c *evidence.Capture) {
+		nodes := c.Observations
+		c.Observations = nil
+		for _, observer := range nodes {
+			for _, gossip := range nodes {
+				gossip.Observer = observer.Target.ID
+				direct := gossip
+				direct.Direct = true
+				if (gossip.Observer == id) != (gossip.Target.ID == id) {
+					gossip.State, direct.State, direct.Reason = evidence.Dead, evidence.Offline, evidence.Unreachable
+				}
+				c.Observations = append(c.Observations, gossip, direct)
+			}
 		}
 	})
 }
@@ -129,6 +151,10 @@ func TestVoterUnreached_Decisions(t *testing.T) {
 
 // The metadata store has five members, and the open segment has two copies on N1, N2 and N3.
 func TestResponsiveView_Decisions(t *testing.T) {
+	all := given.All
+	storeIsSilent := given.Capture(func(c *evidence.Capture) {
+		c.Record = &evidence.CaptureRecord{StoreResponses: []evidence.StoreResponse{{Succeeded: false}}}
+	})
 	type outcome struct{ lacksQuorum, isLogUnwritable, isOutageProved bool }
 	for _, row := range []struct {
 		name string
@@ -139,9 +165,12 @@ func TestResponsiveView_Decisions(t *testing.T) {
 		{"two hosts are off", given.HostOff(4, 5), outcome{}},
 		{"three nodes refuse connections", given.Down(3, 4, 5), outcome{true, false, true}},
 		{"three hosts are off", given.HostOff(3, 4, 5), outcome{true, false, false}},
+		{"three hosts are off beside an external store", all(given.ExternalStore, given.HostOff(3, 4, 5)), outcome{}},
+		{"that store does not respond",
+			all(given.ExternalStore, given.HostOff(3, 4, 5), storeIsSilent), outcome{true, false, false}},
 		{"two members refuse connections", given.Down(2, 3), outcome{false, true, true}},
 		{"the log may be working on three hosts that do not respond",
-			given.All(given.Nodesets([]int{1, 3, 4}), given.HostOff(3, 4, 5)), outcome{true, true, false}},
+			all(given.Nodesets([]int{1, 3, 4}), given.HostOff(3, 4, 5)), outcome{true, true, false}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := Assess(given.Cluster(t, row.fact))
