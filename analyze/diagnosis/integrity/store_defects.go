@@ -232,10 +232,11 @@ func wasKeyNotFound(capture *evidence.Capture, kind documents.Kind) bool {
 	return capture.Document(kind) == nil && slices.ContainsFunc(capture.Gaps, showsAbsence)
 }
 
-// isReadInconsistently reports whether the store lacked a document that is known to have existed at
-// that time, and returned it at the end of the capture. Without the proof of its age, the document
-// may have been created between the two reads, by the provisioning of the cluster or by its first
-// deployment.
+// isReadInconsistently reports whether the metadata store first answered that the document of the
+// given kind does not exist, but returned it at the end of the capture.
+//
+// The capture must also prove that the document already existed at the first read. Otherwise, the
+// provisioning of the cluster or its first deployment may have created it between the two reads.
 func isReadInconsistently(capture *evidence.Capture, kind documents.Kind) bool {
 	final, _ := capture.Record.FinalVersion(string(kind))
 	if final == 0 || !wasKeyNotFound(capture, kind) || capture.Live == nil {

@@ -409,9 +409,12 @@ func (m *model) segmentsWithoutWriteQuorum() []health.LogPlacement {
 	})
 }
 
-// varyUrgentSnapshot adds the flush as the alternative to a snapshot that fails, if the release has
-// that command. A capture cannot prove that a snapshot will succeed: the repository may refuse it,
-// and a worker reports a destination from its edited file before it has restarted to use it.
+// varyUrgentSnapshot sets the follow-up of entry to the advice to flush the partition stores if a
+// snapshot fails. It does nothing if the release lacks the flush command.
+//
+// The advice is needed because a capture cannot prove that a snapshot will succeed. The repository
+// may refuse the snapshot. Also, a worker reports a snapshot destination once its configuration
+// file has been edited, but does not use that destination until it restarts.
 func varyUrgentSnapshot(entry *definition, model *model, _ *message.Args) message.Message {
 	if model.status.Evidence().Release().MayHave(cluster.NodeTables) {
 		entry.followUp = message.New(`If a snapshot fails, for example with "not configured", ` +

@@ -77,13 +77,14 @@ func (d *definition) addChecks(model *model, step *actions.Step, args *message.A
 	}
 }
 
-// addStartCheck makes the operator confirm, before step, that the nodes which earlier steps have
-// started are up. needed lists those nodes. The function does nothing if that list is empty, or if
-// the step already asks whether all nodes are up.
+// addStartCheck adds a precondition to step: the operator must confirm that the needed nodes, which
+// earlier steps have started, are up. It does nothing if needed is empty, or if step already asks
+// whether all nodes are up.
 //
-// Every such step gets a check of its own, because it may be printed far below the start, and be
-// taken much later. Measured with Restate 1.8.1: while a log server was still down, a command that
-// seals the logs stopped 3 of 4 partitions, in each of three runs.
+// The check is repeated in every step that needs these nodes, because a step may be printed far
+// below the one that starts them, and be taken much later. Measured with Restate 1.8.1: while a log
+// server was still down, a command that seals the logs stopped 3 of 4 partitions, in each of three
+// runs.
 func (d *definition) addStartCheck(step *actions.Step, needed []cluster.NodeID) {
 	asksForAllNodes := lists.Overlap(step.Checks,
 		[]actions.Check{actions.NodesAreUp, actions.MembersAreUp, actions.NoRestarts})

@@ -541,9 +541,10 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 // outdated.
 func (d *discontinuity) isRewind() bool { return len(d.rewound) > 0 || d.logged != "" }
 
-// dateByLogs takes a restore d that the captures show, and looks for a restore at that time in the
-// server logs. If it finds one, it copies the exact time and the evidence to d, so that the restore
-// is reported only once. It returns d.
+// dateByLogs matches d, a restore that the captures show, with a restore in the server logs, and
+// returns d. It picks the first logged restore that has not been matched yet and falls within
+// d.when, or at any time if the captures have no dates. If there is one, it copies its exact time
+// and its evidence to d, and marks it as matched so that it is not reported twice.
 func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	restores := h.logs.restores
 	if d.when.Latest != 0 { // captures without dates are ordered by their versions, which a restore confuses

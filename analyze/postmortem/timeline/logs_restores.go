@@ -114,13 +114,13 @@ func (ix *logIndex) findFallenEpochs() (signs []restore) {
 	return signs
 }
 
-// findFallenGenerations returns a restore for each start of a node with a generation that is no
-// higher than its previous one. That also reveals a restore on releases that do not log their
-// leaders.
+// findFallenGenerations returns a restore for each start at which a node's generation is no higher
+// than at its previous start. This detects restores even on releases that do not log their leaders.
 //
-// A new server that takes the id of a removed node begins with generation 1 again, and the log of
-// that first start may be missing. So a fall counts only if the node kept its name, did not fall to
-// generation 1, and no other node kept running meanwhile.
+// The generation also falls without a restore: a new server that takes the id of a removed node
+// begins with generation 1, and the log of that first start may be missing. A start therefore
+// counts only if the node has the same name as before, its generation is above 1, and no other node
+// kept running while it was down.
 func (ix *logIndex) findFallenGenerations() (signs []restore) {
 	previous := make(map[cluster.NodeID]message)
 	for _, m := range ix.byKind[serverlog.JoinedCluster] {

@@ -62,15 +62,15 @@ const maxClusterChanges = 64
 // compare each cluster with all others.
 const maxClusters = 1 << 10
 
-// SplitByCluster cuts logs wherever their server starts as a member of another cluster, as it does
-// on an empty volume, and sets the Fingerprint of each part. It looks for these starts in all files
-// of a server, so a rotated file or standard error gets the fingerprint that the server had at that
-// time.
+// SplitByCluster splits each log wherever its server starts as a member of a different cluster, as
+// happens on an empty volume, and sets the Fingerprint of each part. It searches all files of a
+// server for these starts, so a rotated file or a file with standard error also gets the
+// fingerprint that the server had at the time.
 //
-// A server logs its fingerprint only when it starts, which may be weeks before its log begins. The
-// fingerprint of its old cluster is then unknown. The log is still cut if the server was already
-// working before its next cluster was created. The older part gets the Fingerprint 0, and
-// Log.Precedes is set.
+// A server logs its fingerprint only when it starts, which may be weeks before the first line of
+// the log, so the fingerprint of its first cluster may be unknown. Such a log is still split if it
+// shows that the server was working before its next cluster was created. In the earlier part,
+// Fingerprint is 0 and Precedes identifies that next cluster.
 //
 // Call SplitByCluster before [Merge].
 func SplitByCluster(logs []*Log) (parts []*Log) {
