@@ -475,7 +475,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 // skipped those steps. prerequisites are indexes in r.done.
 func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []cluster.NodeID) {
 	entry := definitionOf(action.Kind)
-	started := r.model.startedNodes()
+	started := r.model.nodesAssumedStarted()
 	appliesIfStartFails := entry.isFallback || entry.givesUpDisk && lists.Overlap(action.Args.Nodes, started)
 	if len(started) == 0 || appliesIfStartFails || entry.isPassive {
 		return nil
@@ -491,8 +491,9 @@ func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []c
 	return needed
 }
 
-// startedNodes returns, in ascending order, the unresponsive nodes that earlier steps have started.
-func (m *model) startedNodes() []cluster.NodeID {
+// nodesAssumedStarted returns, in ascending order, the unresponsive nodes that earlier steps have
+// started. The model assumes that these starts succeeded.
+func (m *model) nodesAssumedStarted() []cluster.NodeID {
 	return lists.Filter(m.repaired, m.status.IsUnresponsive)
 }
 
