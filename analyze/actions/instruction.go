@@ -17,6 +17,9 @@ type Instruction struct {
 	Command message.Message
 	// Outcome says how to act on the result, such as "If not, stop here." It may be nil.
 	Outcome message.Message
+	// IsSetup is true if the instruction prepares the operator's shell, and so is needed only once for
+	// a list of steps: see WithOneSetup.
+	IsSetup bool
 }
 
 // Equal reports whether i and other have the same text, command and outcome.

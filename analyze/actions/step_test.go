@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -89,5 +90,26 @@ func TestList_HasOnlyItsKinds(t *testing.T) {
 	}
 	if list.Has(TrimLogs) {
 		t.Error("Has(TrimLogs) = true, want false")
+	}
+}
+
+func TestWithOneSetup_KeepsTheFirstOnEachPath(t *testing.T) {
+	for name, test := range map[string]struct {
+		branches []Branch
+		want     []int // the number of preconditions of each step
+	}{
+		"no fork":                {[]Branch{"", ""}, []int{2, 1}},
+		"a step before the fork": {[]Branch{"", DiskKept, DiskLost}, []int{2, 1, 1}},
+		"the fork comes first":   {[]Branch{DiskKept, DiskKept, DiskLost}, []int{2, 1, 2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			steps := lists.Map(test.branches, func(branch Branch) Step {
+				return Step{Branch: branch, Preconditions: Instructions{{IsSetup: true}, {}}}
+			})
+			got := lists.Map(WithOneSetup(steps), func(step Step) int { return len(step.Preconditions) })
+			if !slices.Equal(got, test.want) {
+				t.Errorf("the steps have %v preconditions, want %v", got, test.want)
+			}
+		})
 	}
 }

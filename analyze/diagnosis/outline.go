@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
@@ -148,9 +149,11 @@ func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
 	defers := func(step actions.Step) bool { return step.Action == actions.CaptureAgain }
 	for _, branch := range branches {
 		own := lists.Filter(e.Steps, func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch })
+		path := lists.Filter(plan, func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch })
+		hasNoNextReport := slices.ContainsFunc(path, givesUp) && !slices.ContainsFunc(path, planner.Recaptures)
 		switch {
-		case slices.ContainsFunc(own, givesUp), !isPlanned:
-			remains = append(remains, Remainder{branch, NoRepairKnown, len(own) > 0})
+		case slices.ContainsFunc(own, givesUp), !isPlanned, len(own) == 0 && hasNoNextReport:
+			remains = append(remains, Remainder{branch, NoRepairKnown, len(own) > 0 || isPlanned})
 		case slices.ContainsFunc(own, defers), len(own) == 0:
 			remains = append(remains, Remainder{branch, LeftForNextReport, len(own) > 0})
 		}

@@ -78,7 +78,7 @@ func NewPlan(steps []actions.Step, titleOf func([]actions.Step) string) (plan Pl
 		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Branch == branch })
 	}
 	isChoice := has(actions.DiskKept) && has(actions.DiskLost) // the steps of one finding may lack a branch
-	shared, steps := splitSharedPrecondition(steps)
+	shared, steps := splitSharedPrecondition(actions.WithOneSetup(steps))
 	for i, run := range lists.Runs(steps, func(a, b actions.Step) bool { return a.Branch == b.Branch }) {
 		part := PlanPart{Branch: run[0].Branch, Goals: groupByGoal(run, titleOf)}
 		switch when := run[0].When.String() + ":"; {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/actions"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
@@ -145,7 +147,7 @@ func FindingDetails(f *lint.Finding) [][2]string {
 	list := detailsWithoutSteps(f, func(e lint.Evidence) string {
 		return wording.JoinNonEmpty(": ", FormatPos(&e.Pos), DescribeEvidence(e, " "))
 	})
-	for _, step := range f.Steps {
+	for _, step := range actions.WithOneSetup(f.Steps) {
 		for _, line := range step.LabelledLines() {
 			list = append(list, [2]string{"fix", line})
 		}

@@ -214,7 +214,7 @@ func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
 		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: p.indent, Plan: page.NewPlan(own, nil)})
 		return
 	}
-	p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: p.indent, Steps: own, InstructionLabel: label})
+	p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: p.indent, Steps: actions.WithOneSetup(own), InstructionLabel: label})
 }
 
 // RuleTag returns the id of the finding's rule in brackets, after a space.

@@ -47,7 +47,11 @@ func TestCannotReplay_Decisions(t *testing.T) {
 		{"that snapshot is not seen", given.All(grown, given.TrimPoint(50)), nil},
 		{"another member runs", given.All(grown, given.SealedOn(4, 5)), nil},
 		{"both members are down", given.All(grown, given.SealedOn(4, 5), given.Down(4)), nodes{4, 5}},
-		{"the member has lost its data", given.All(grown, given.Storage("data-loss", 5)), nil},
+		{"the member has lost its data", given.All(grown, given.Storage("data-loss", 5)), nodes{5}},
+		{"the member is disabled", given.All(grown, given.Storage("disabled", 5)), nodes{5}},
+		{"the member is removed", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0), given.Removed(5)), nodes{5}},
+		{"the member is removed, and the leader has flushed",
+			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(100, 0), given.Removed(5)), nil},
 		{"a row lacks the durable LSN",
 			given.All(grown, replicas(func(p []evidence.ProcessorStatus) { p[1].ReportsDurableLSN = false })), nil},
 		{"the follower does not finish starting", given.All(grown, followerStarts), nodes{5}},
@@ -106,6 +110,8 @@ func TestCannotSeal_Decisions(t *testing.T) {
 		{"one of four with two copies", given.All(given.Nodesets([]int{1, 2, 3, 5}), given.Down(4, 5)), nil},
 		{"one of three with one copy",
 			given.All(given.OpenSegment(cluster.Replication{Node: 1}, 1, 2, 5), given.Down(4, 5)), nodes{5}},
+		{"one of the two is marked as data-loss", given.All(twoOfFour, given.Storage("data-loss", 5)), nodes{4, 5}},
+		{"one of the two is disabled", given.All(twoOfFour, given.Storage("disabled", 5)), nil},
 		{"the partition does not serve", given.All(given.Nodesets([]int{1, 4, 5}), given.Down(4, 5)), nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -79,8 +79,10 @@ const (
 	probeCommand        = "restatectl --address {} status"
 	probeInstruction    = "Query {nodes} from your machine and from another node. " +
 		"A node that responds is running, but isolated: "
-	killHungInstruction    = "If its process runs and does not respond, kill it."
-	keepStoppedInstruction = "keep {it|them} stopped, so that no supervisor restarts {it|them}."
+	killHungInstruction     = "If its process runs and does not respond, kill it."
+	keepStoppedInstruction  = "keep {it|them} stopped, so that no supervisor restarts {it|them}."
+	ifDiskIsLostInstruction = "Only if {any} cannot start because its disk is lost or corrupt: " +
+		"keep what is left of that disk, and follow the steps that this command prints."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	returningIDInstruction = "Peers reject a reused node id at first. " +
@@ -103,6 +105,12 @@ const untestedNotice = "This step is untested."
 func IsPassive(kind actions.Kind) bool {
 	entry := definitions[kind]
 	return entry != nil && entry.isPassive
+}
+
+// Recaptures reports whether step asks for a new capture, whose report can continue the repair.
+func Recaptures(step actions.Step) bool {
+	entry := definitionOf(step.Action)
+	return entry.recaptures || entry.readsNewCapture
 }
 
 // IsUntested reports whether the action changes a cluster, and no recorded run has proved it. Its

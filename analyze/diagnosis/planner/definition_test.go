@@ -92,6 +92,8 @@ func tableOfTraits() string {
 			"isMaintenance":          IsMaintenance(entry.kind),
 			"isPassive":              IsPassive(entry.kind),
 			"asksForOldDisk":         entry.asksForOldDisk(),
+			"beginsSeal":             entry.beginsSeal(),
+			"displacesNodes":         entry.displacesNodes(),
 			"isLastPartOfRemoval":    entry.isLastPartOfRemoval(),
 			"isPartOfStart":          entry.isPartOfStart(),
 			"isUrgent":               entry.isUrgent(),

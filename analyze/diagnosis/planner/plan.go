@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
@@ -102,6 +103,7 @@ func NewPlanUnder(prohibitions health.Prohibitions, status *health.Status, goals
 	start.model.prohibitions = func() health.Prohibitions { return prohibitions }
 	goals = withOneTrim(start.model.withoutRemovalsInOutage(goals))
 	start.goals = start.model.withoutRecovery(withExclusiveActions(goals))
+	start.model.route = sync.OnceValue(func() route { return newRoute(status, start.goals) })
 	plan, _ := planFrom(start)
 	return plan
 }

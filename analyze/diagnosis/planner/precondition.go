@@ -50,10 +50,13 @@ type precondition struct {
 // added here so that no entry can forget them.
 func (d *definition) preconditions() []*precondition {
 	all := d.requires
+	if d.beginsSeal() {
+		all = slices.Concat(all, requires(d.sealPrecondition(), livenessIsKnown))
+	}
 	if d.starts != noServer || d.takesDown == stopsNodes {
 		all = slices.Concat(all, requires(noOtherClusterRuns))
 	}
-	if d.starts == newServers || d.givesUpDisk {
+	if d.starts == newServers || d.givesUpDisk || d.takesDown != noDowntime && !d.onlyPreserves {
 		all = slices.Concat(requires(replicasAreSaved), all)
 	}
 	if d.givesUpDisk {
@@ -165,7 +168,8 @@ func yesIf(condition bool) sim.Tristate {
 	return sim.No
 }
 
-// livenessIsKnown requires that the simulation of a restart rests on nodes that were seen running.
+// livenessIsKnown requires that the simulation of a restart or a seal rests on nodes that were seen
+// running.
 var livenessIsKnown = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		if model.isAssessed() && model.status.Basis == health.MetadataOnly {

@@ -58,7 +58,7 @@ var newSegmentsCanBeSealed = newSegmentsPrecondition((*sim.Scenario).MayBlockSea
 // newSegmentsPrecondition returns a precondition for a step that changes the replication of logs.
 // It holds if the replication does not change, or if the cluster was not assessed. Otherwise it
 // fails if mayFail is true in some scenario of the model. It is unknown if the capture has no
-// liveness data, or if mayFail is true only in a scenario of the captured cluster.
+// liveness data.
 func newSegmentsPrecondition(
 	mayFail func(s *sim.Scenario, replication cluster.Replication, logs []cluster.LogID, drained []cluster.NodeID) bool,
 	refusal message.Template,
@@ -73,7 +73,7 @@ func newSegmentsPrecondition(
 		switch {
 		case slices.ContainsFunc(model.logScenarios().Without(model.status.NodesWith(health.NodesDeadAtEnd)...), failsIn):
 			return sim.No
-		case model.status.Basis == health.MetadataOnly, slices.ContainsFunc(model.status.Scenarios, failsIn):
+		case model.status.Basis == health.MetadataOnly:
 			return sim.Unknown // no capture has shown the members running
 		}
 		return sim.Yes
@@ -84,7 +84,7 @@ func newSegmentsPrecondition(
 // clusterIsIntended requires that the capture does not look like an accidental cluster, which a
 // node with an empty disk has provisioned for itself. It fails for one node and no log, unless the
 // capture is a full one. A command that lowers the replication would put the accidental cluster
-// into service. Or it would reach the real cluster, because the command specifies no address.
+// into service.
 var clusterIsIntended = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		nodes, logs := model.nodes(), model.capture().Logs

@@ -140,7 +140,7 @@ func TestNewSegmentsAreWritable_Decisions(t *testing.T) {
 		"all five are up":                   {nil, copies(5), nil, sim.Yes},
 		"an export":                         {given.OnlyMetadata, copies(5), nil, sim.Unknown},
 		"a needed node is down":             {given.Down(5), copies(5), nil, sim.No},
-		"a step starts that node":           {given.Down(5), copies(5), []cluster.NodeID{5}, sim.Unknown},
+		"a step starts that node":           {given.Down(5), copies(5), []cluster.NodeID{5}, sim.Yes},
 		"a spare node is down":              {given.Down(5), copies(4), nil, sim.Yes},
 		"a read-only node is down":          {given.All(given.Down(5), given.Storage(cluster.StorageReadOnly, 5)), copies(4), nil, sim.Yes},
 		"two members are down":              {given.Down(2, 3), copies(2), nil, sim.No},

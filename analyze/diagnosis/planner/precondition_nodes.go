@@ -240,17 +240,12 @@ func movesDataAside(model *model, args message.Args) {
 }
 
 // varyRemoveNodes adds a check that nothing starts the nodes again, unless earlier steps keep all
-// of them stopped. It also sends the command to a node that stays, because the default address may
-// be that of a stopped node.
+// of them stopped.
 func varyRemoveNodes(entry *definition, model *model, args *message.Args) message.Message {
 	if !lists.IsSubset(args.Nodes, model.keptStopped) {
 		entry.addOwnCheck(checkTemplate{
 			text: "Make sure that nothing starts {any} again: a removed node would join under a new id.",
 		})
-	}
-	if entry.address = model.addressForCommand(args.Nodes...); entry.address != "" {
-		entry.command += " --address {}"
-		args.Text = entry.address
 	}
 	return nil
 }

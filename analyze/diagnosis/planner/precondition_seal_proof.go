@@ -321,8 +321,7 @@ func varyReadGuide(entry *definition, model *model, args *message.Args) message.
 		entry.addOwnCheck(checkTemplate{
 			text: "If any node runs, check a full capture: it shows which nodes are down. " +
 				"Take " + newCapture + " with `restate-lint capture`.",
-			command:   checkCaptureCommand,
-			isOffline: true,
+			command: checkCaptureCommand,
 		})
 	}
 	return nil

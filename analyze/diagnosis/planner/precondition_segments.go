@@ -37,19 +37,73 @@ func (m *model) trimAwaitsMember(scenario *sim.Scenario, segment health.LogPlace
 	})
 }
 
-const sealRefusal = "{Log names} must not be reconfigured, because " +
-	"too few members respond to seal the open segment."
-
 // logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
 // found. A failed seal stops a log that was working: see [sim.LogOutlook].
-var logsCanBeSealed = quorumPrecondition(sealRefusal, (*model).unsealableSegments, (*model).cannotSeal)
+var logsCanBeSealed = quorumPrecondition(
+	"{Log names} must not be reconfigured, because too few members respond to seal the open segment.",
+	(*model).unsealableSegments, (*model).cannotSeal)
 
-// writableLogsCanBeSealed is like logsCanBeSealed, but ignores the logs that are not known to
-// accept writes. It guards a change of the log configuration, after which Restate seals all logs by
-// itself. A failed seal cannot harm a log that has already stopped.
-var writableLogsCanBeSealed = quorumPrecondition(sealRefusal, (*model).unsealableSegments,
+// sealCanFinish guards every step that begins a seal (see definition.beginsSeal). It is like
+// logsCanBeSealed, but ignores the logs that are not known to accept writes, because a failed seal
+// cannot harm a log that has already stopped.
+var sealCanFinish = quorumPrecondition(
+	"No step may change a nodeset or move a leader, "+
+		"because too few members respond to seal the open segment of {log names}.",
+	(*model).unsealableSegments,
 	func(model *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
 		return model.cannotSeal(s, segment, restored) && s.LogWritable(segment.Log) == sim.Yes
+	})
+
+// sealPrecondition returns the form of sealCanFinish that suits the action, which begins a seal.
+func (d *definition) sealPrecondition() *precondition {
+	switch {
+	case d.takesDown == restartsNodes:
+		return sealCanFollowRestart
+	case d.changesPlacement:
+		return sealOfPartitionsCanFinish
+	}
+	return sealCanFinish
+}
+
+// sealOfPartitionsCanFinish is sealCanFinish for the logs of Args.Partitions, if the step lists any.
+// An unfreeze may thus end the outage of one partition while the log of another cannot be sealed.
+var sealOfPartitionsCanFinish = sealCanFinish.unless(func(model *model, args message.Args) bool {
+	blocked := retire.PartitionsOf(model.capture().Snapshot, sealCanFinish.blockedLogs(model, args))
+	return len(args.Partitions) > 0 && !lists.Overlap(args.Partitions, blocked)
+})
+
+// sealCanFollowRestart is sealCanFinish for a step that restarts Args.Nodes, or any node if that
+// list is empty. It also holds if none of them is a worker, so that no leader moves. And it holds if
+// the step repairs a faulty member of an open segment, because the seal may need that very repair.
+var sealCanFollowRestart = sealCanFinish.unless(func(model *model, args message.Args) bool {
+	isWorker := func(id cluster.NodeID) bool { return model.nodes().Get(id).HasRole(cluster.RoleWorker) }
+	isFaulty := func(id cluster.NodeID) bool { return model.status.IsUnresponsive(id) || model.status.IsImpaired(id) }
+	missing := lists.Filter(health.MembersOf(model.unsealableSegments()), isFaulty)
+	return len(args.Nodes) > 0 && !slices.ContainsFunc(args.Nodes, isWorker) ||
+		lists.Overlap(slices.Concat(args.Nodes, args.OtherNodes), missing)
+})
+
+// unless returns a copy of p that also holds if isExempt returns true. p must never be unknown.
+func (p precondition) unless(isExempt func(*model, message.Args) bool) *precondition {
+	holds := p.holds
+	p.holds = func(model *model, args message.Args) sim.Tristate {
+		return yesIf(holds(model, args) == sim.Yes || isExempt(model, args))
+	}
+	return &p
+}
+
+// mayAddNode reports whether sealCanFinish holds before the first step. It decides whether the plan
+// may suggest a new node in advice that the operator can follow although no start has succeeded.
+func (m *model) mayAddNode() bool {
+	captured := model{simulator: m.simulator}
+	return sealCanFinish.holds(&captured, message.Args{}) != sim.No
+}
+
+// returnedMembersAreUp guards the step that spreads the logs over the log servers that have come
+// back. Restate selects a read-write log server even while it is down.
+var returnedMembersAreUp = establishedBy("The logs must not be spread over a log server that is down.",
+	func(model *model, _ message.Args) actions.List {
+		return remedies.StartActions(model.status, lists.Filter(model.mayStartEmpty, model.isDown)...)
 	})
 
 // membersAreObserved makes the operator check that the nodeset members are up, if the capture lacks

@@ -71,12 +71,44 @@ func TestSealPreconditions_Decisions(t *testing.T) {
 	}
 }
 
-func TestWritableLogsCanBeSealed_Decisions(t *testing.T) {
-	checkPrecondition(t, writableLogsCanBeSealed, message.Args{}, "", []preconditionRow{
+// needsFourthMember is a log that serves, but cannot be sealed until N3 or N4 is back.
+var needsFourthMember = given.All(given.Nodesets([]int{1, 2, 3, 4}), given.Down(3, 4))
+
+func TestSealCanFinish_Decisions(t *testing.T) {
+	checkPrecondition(t, sealCanFinish, message.Args{}, actions.StartNodes, []preconditionRow{
 		{"one of four members down", given.All(given.Nodesets([]int{1, 2, 3, 4}), given.Down(4)), nil, sim.Yes},
-		{"two of four down", given.All(given.Nodesets([]int{1, 2, 3, 4}), given.Down(3, 4)), nil, sim.No},
+		{"two of four down", needsFourthMember, nil, sim.No},
+		{"two of four down, one started", needsFourthMember, afterStep(actions.StartNodes, 3), sim.Yes},
 		{"the log has stopped already", given.Down(2, 3), nil, sim.Yes},
 	})
+}
+
+func TestSealPrecondition_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		action actions.Action
+		want   sim.Tristate
+	}{
+		{"the restart of a worker", nil, actions.RestartWithChange.For(message.Nodes(1)), sim.No},
+		{"the restart of any node", nil, actions.RestartWithChange.For(message.Args{}), sim.No},
+		{"the restart of a node without partitions", given.LacksRole("worker", 5),
+			actions.RestartWithChange.For(message.Nodes(5)), sim.Yes},
+		{"the repair of a missing member", nil, actions.SetAdvertisedHost.For(message.Nodes(4)), sim.Yes},
+		{"the restart after which a server is a missing member again", nil,
+			actions.RestoreNodeName.For(message.Args{Nodes: nodeList{5}, OtherNodes: nodeList{4}}), sim.Yes},
+		{"the repair of another node", given.Down(5), actions.SetAdvertisedHost.For(message.Nodes(5)), sim.No},
+		{"an unfreeze of the log's partition", nil, actions.UnfreezeLeadership.For(message.Partitions(0)), sim.No},
+		{"an unfreeze of another partition", nil, actions.UnfreezeLeadership.For(message.Partitions(1)), sim.Yes},
+		{"a stop of all workers for another partition", nil, actions.AbandonSnapshots.For(message.Partitions(1)), sim.No},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, given.All(needsFourthMember, row.fact), nil)
+			if got := definitionOf(row.action.Kind).sealPrecondition().holds(m, row.action.Args); got != row.want {
+				t.Errorf("holds() = %v, want %v", got, row.want)
+			}
+		})
+	}
 }
 
 func TestMembersAreObserved_Decisions(t *testing.T) {

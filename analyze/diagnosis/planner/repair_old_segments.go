@@ -22,11 +22,6 @@ import (
 // This file implements the three ways to get rid of old segments: a trim, a trim with a stand-in
 // for an absent node, and a drop. It begins with the text of the step that trims logs.
 
-// WithoutAddressVariable is the prefix for a restatectl command that uses --single-address. It
-// unsets RESTATECTL_ADDRESS, because restatectl 1.7.12 refuses that option while the variable is
-// set.
-const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
-
 // varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
 func varyTrim(entry *definition, model *model, args *message.Args) message.Message {
 	if len(args.Logs) > 0 && len(args.Logs) < model.capture().Logs.Len() {
@@ -61,12 +56,10 @@ func varyTrimmingNode(entry *definition, model *model, args *message.Args) messa
 		return nil
 	}
 	entry.command = WithoutAddressVariable + entry.command + " --single-address {}"
-	if entry.address = model.addressForCommand(); entry.address != "" {
-		args.Text = entry.address
-		return nil
+	if args.Text = model.route().admin; args.Text == anyHost {
+		return message.New(replaceHostInstruction)
 	}
-	args.Text = "http://HOST:5122"
-	return message.New("Replace HOST with a running node that has the admin role.")
+	return nil
 }
 
 // adviseRepeatingTrim returns the sentence that tells the operator how often to repeat the trim of
@@ -236,16 +229,15 @@ var onlyOldSegmentsRemain = &precondition{
 const (
 	onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
 	flushCommand       = "restatectl storage compact --database partition-store"
-	needlessIfBack     = "This is needless if you expect {nodes} back at any moment."
 )
 
 // replicasAreSaved requires that a snapshot or a flush has saved the records that running replicas
 // have only in memory (health.CannotReplay). Measured with Restate 1.8.1: the replicas of a node
-// that joined before the snapshot never caught up. The precondition always holds during an outage,
-// because the outage has to end first.
+// that joined before the snapshot never caught up. The precondition also applies during an outage,
+// because the condition lists only the partitions that still serve.
 var replicasAreSaved = establishedBy("No step saves the records that only the running replicas have.",
 	func(model *model, _ message.Args) actions.List {
-		if model.hasOutage() || areReplicasSaved(model, message.Args{}) {
+		if areReplicasSaved(model, message.Args{}) {
 			return nil
 		}
 		return remedies.SaveReplicasActions(model.status)
@@ -409,16 +401,25 @@ func (m *model) segmentsWithoutWriteQuorum() []health.LogPlacement {
 	})
 }
 
-// varyUrgentSnapshot sets the follow-up of entry to the advice to flush the partition stores if a
-// snapshot fails. It does nothing if the release lacks the flush command.
+// varyUrgentSnapshot is like varyUrgentSave. If the release has the flush command, it also advises
+// a flush of the partition stores in case a snapshot fails.
 //
 // The advice is needed because a capture cannot prove that a snapshot will succeed. The repository
 // may refuse the snapshot. Also, a worker reports a snapshot destination once its configuration
 // file has been edited, but does not use that destination until it restarts.
-func varyUrgentSnapshot(entry *definition, model *model, _ *message.Args) message.Message {
+func varyUrgentSnapshot(entry *definition, model *model, args *message.Args) message.Message {
 	if model.status.Evidence().Release().MayHave(cluster.NodeTables) {
-		entry.followUp = message.New(`If a snapshot fails, for example with "not configured", ` +
-			"flush the partition stores instead: `" + flushCommand + "`.")
+		entry.followUp = message.New(`If a snapshot fails, for example with "not configured", `+
+			"flush the partition stores instead: `{}`.", model.route().send(message.New(flushCommand)))
 	}
-	return nil
+	return varyUrgentSave(entry, model, args)
+}
+
+// varyUrgentSave lets the operator skip the snapshot or the flush if Args.Nodes are about to return.
+// It does not if one of them has lost its records, or while a start can lose writes.
+func varyUrgentSave(_ *definition, model *model, args *message.Args) message.Message {
+	if model.isStartUnsafe() || lists.Overlap(args.Nodes, model.status.NodesWith(health.UnderReplicated)) {
+		return nil
+	}
+	return args.Format("This is needless if you expect {nodes} back at any moment.")
 }

@@ -118,7 +118,7 @@ func TestSaveReplicas_Decisions(t *testing.T) {
 		{"different repositories", nil, withDestinations(durability.DifferentDestinations), flush},
 		{"a snapshot is ahead of its log", nil, both(hasRepository, withCondition(health.SnapshotsAhead)), flush},
 		{"a release that cannot flush", given.Release("1.6.2"), nil, snapshot},
-		{"a start is unsafe", nil, both(hasRepository, withCondition(health.StartUnsafe)), nil},
+		{"a start is unsafe", nil, both(hasRepository, withCondition(health.StartUnsafe)), snapshot},
 		{"data may be foreign", nil, both(hasRepository, withCondition(health.MixedDisks)), nil},
 		{"the leader has flushed", given.Flushed(100, 0), hasRepository, nil},
 	} {
@@ -267,5 +267,65 @@ func TestVaryTrimmingNode_Decisions(t *testing.T) {
 				t.Errorf("the trim goes through %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// Whatever became of the only member of the first segment, and whichever action would disturb the
+// replicas, the plan saves them first, and outside its branches.
+func TestSaveReplicas_PrecedesEveryDisturbanceInEveryState(t *testing.T) {
+	grown := given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0))
+	for name, state := range map[string]struct {
+		fact   given.Fact
+		change change
+	}{
+		"down":                      {given.Down(5), nil},
+		"its host is off":           {given.HostOff(5), nil},
+		"removed":                   {given.Removed(5), nil},
+		"disabled":                  {given.All(given.Down(5), given.Storage("disabled", 5)), nil},
+		"marked as data-loss":       {given.All(given.Down(5), given.Storage("data-loss", 5)), nil},
+		"its id was taken":          {idTaken(5), nil},
+		"removed, beside an outage": {given.Removed(5), withService(health.Outage)},
+	} {
+		for _, entry := range catalog {
+			disturbs := entry.starts == newServers || entry.givesUpDisk || entry.takesDown != noDowntime
+			if !disturbs || entry.onlyPreserves || entry.isFixed || entry.isExclusive {
+				continue
+			}
+			t.Run(name+"/"+string(entry.kind), func(t *testing.T) {
+				status := modelOf(t, given.All(grown, state.fact), state.change).status
+				action := entry.kind.For(message.Args{Nodes: nodeList{4}, OtherNodes: nodeList{3}, Text: "text"})
+				steps := NewPlan(status, remedies.Goal{Actions: append(remedies.SaveReplicasActions(status), action)}).Steps
+				save := slices.IndexFunc(steps, func(step actions.Step) bool {
+					return step.Branch == "" && (step.Action == actions.FlushReplicas || step.Action == actions.SnapshotReplicas)
+				})
+				if save < 0 {
+					t.Fatal("the plan does not save the replicas outside its branches")
+				}
+				if slices.ContainsFunc(steps[:save], func(step actions.Step) bool { return step.Action == entry.kind }) {
+					t.Errorf("the plan saves the replicas only in step %d", save+1)
+				}
+			})
+		}
+	}
+}
+
+func TestSaveReplicas_IsNeedlessOnlyIfTheMemberMayReturn(t *testing.T) {
+	for name, test := range map[string]struct {
+		fact   given.Fact
+		change change
+		want   bool
+	}{
+		"the member is down":           {nil, nil, true},
+		"the member has lost its data": {given.Storage("data-loss", 5), nil, false},
+		"its start is unsafe":          {nil, withCondition(health.StartUnsafe), false},
+	} {
+		for _, kind := range []actions.Kind{actions.FlushReplicas, actions.SnapshotReplicas} {
+			t.Run(name+"/"+string(kind), func(t *testing.T) {
+				step := FirstStep(modelOf(t, given.All(onlyMemberDown, test.fact), test.change).status, kind.For(message.Nodes(5)))
+				if got := strings.Contains(step.Do.String(), "needless"); got != test.want {
+					t.Errorf("the step says %q; it may be skipped: %t, want %t", step.Do, got, test.want)
+				}
+			})
+		}
 	}
 }

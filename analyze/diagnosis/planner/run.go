@@ -466,22 +466,29 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	})
 }
 
-// neededStarts returns, in ascending order, the nodes that earlier steps have started, and that
-// must really be up before the step for action. The model assumes that every start succeeds, but a
-// real node may stay down. The operator then has to skip the step, which would fail or do harm.
+// neededStarts returns, in ascending order, the nodes that earlier steps have started or repaired,
+// and that must really work before the step for action. The model assumes that every start succeeds,
+// but a real node may stay down. The operator then has to skip the step, which would fail or do harm.
 //
-// A step needs the nodes that earlier steps have started if one of its preconditions would fail
-// without them. It also needs the nodes that its prerequisites need, because the operator may have
-// skipped those steps. prerequisites are indexes in r.done.
+// A step needs these nodes if one of its preconditions would fail without them, and without the
+// earlier steps that need them. It also needs the nodes that its prerequisites need, because the
+// operator may have skipped those steps. prerequisites are indexes in r.done.
 func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []cluster.NodeID) {
 	entry := definitionOf(action.Kind)
-	started := r.model.nodesAssumedStarted()
+	started := r.model.repaired
 	appliesIfStartFails := entry.isFallback || entry.givesUpDisk && lists.Overlap(action.Args.Nodes, started)
-	if len(started) == 0 || appliesIfStartFails || entry.isPassive {
+	if len(started) == 0 || appliesIfStartFails || entry.isPassive && !entry.isMaintenance {
 		return nil
 	}
+	unskipped := r.done[0].before
+	for i := range r.done {
+		if len(r.done[i].before.neededStarts) == 0 {
+			unskipped = unskipped.after(&r.done[i].action)
+		}
+	}
 	withoutStarts := r.model
-	withoutStarts.repaired = lists.Without(r.model.repaired, started)
+	withoutStarts.progress = unskipped.progress
+	withoutStarts.repaired = nil
 	if !entry.isFixed && entry.firstFailed(&withoutStarts, action.Args) != nil {
 		return started
 	}
@@ -489,12 +496,6 @@ func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []c
 		needed = lists.SortedUnion(needed, r.done[i].before.neededStarts)
 	}
 	return needed
-}
-
-// nodesAssumedStarted returns, in ascending order, the unresponsive nodes that earlier steps have
-// started. The model assumes that these starts succeeded.
-func (m *model) nodesAssumedStarted() []cluster.NodeID {
-	return lists.Filter(m.repaired, m.status.IsUnresponsive)
 }
 
 // originOf returns the preliminary origin of the step for action. Plan.recordStage later sets its

@@ -190,7 +190,8 @@ func (r *run) planBeforeFork() {
 		isPlaced := unrepaired == nil && !attempt.needsFork && !attempt.hasEnded
 		added := attempt.done[len(r.done):]
 		dependsOnDisk := func(s doneStep) bool {
-			return bringsBackDisk(s.action) || definitionOf(s.action.Kind).isFallback
+			entry := definitionOf(s.action.Kind)
+			return bringsBackDisk(s.action) || entry.isFallback && !entry.onlyPreserves
 		}
 		if isPlaced && !slices.ContainsFunc(added, dependsOnDisk) {
 			*r = *attempt

@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -20,8 +19,6 @@ type checkTemplate struct {
 	text, command, outcome message.Template
 	// isAboutLiveness is true if the check asks which nodes are up.
 	isAboutLiveness bool
-	// isOffline is true if command reads a capture. Otherwise it runs restatectl.
-	isOffline bool
 }
 
 func (c checkTemplate) expand(args message.Args) actions.Instruction {
@@ -42,53 +39,45 @@ func (d *definition) addOwnCheck(check checkTemplate) {
 // most specific one.
 func (d *definition) addChecks(model *model, step *actions.Step, args *message.Args) {
 	asks := func(check actions.Check) bool { return slices.Contains(step.Checks, check) }
-	addQuery := func(check actions.Instruction) { // for a check whose command, if any, runs restatectl
-		step.Preconditions = append(step.Preconditions, withAddress(check, d.address))
-	}
+	add := func(checks ...actions.Instruction) { step.Preconditions = append(step.Preconditions, checks...) }
 	own := slices.Clone(d.ownChecks)
 	switch {
 	case asks(actions.NoRestarts):
-		addQuery(model.describeRestartCheck())
+		add(model.describeRestartCheck())
 		own = slices.DeleteFunc(own, isAboutLiveness)
 	case slices.ContainsFunc(own, isAboutLiveness):
 	case asks(actions.MembersAreUp), asks(actions.NodesAreUp):
-		addQuery(model.describeLivenessCheck(asks(actions.MembersAreUp)))
+		add(model.describeLivenessCheck(asks(actions.MembersAreUp)))
 	}
 	for _, check := range step.Checks {
 		switch check {
 		case actions.RepositoryIsShared, actions.RepositoryIsInUse:
 			item := model.describeRepositoryCheck(check)
 			item.Outcome, step.MayNeedUngatedRestarts = model.adviseRepositoryRestarts(check)
-			addQuery(item)
+			add(item)
 		case actions.RoundIsVerified:
-			step.Preconditions = append(step.Preconditions, model.describeRoundCheck())
+			add(model.describeRoundCheck())
 		case actions.NodesHaveRejoined:
-			for _, item := range model.describeRejoinChecks() {
-				addQuery(item)
-			}
+			add(model.describeRejoinChecks()...)
 		}
 	}
 	for _, check := range own {
-		if check.isOffline {
-			step.Preconditions = append(step.Preconditions, check.expand(*args))
-		} else {
-			addQuery(check.expand(*args))
-		}
+		add(check.expand(*args))
 	}
 }
 
-// addStartCheck adds a precondition to step: the operator must confirm that the needed nodes, which
-// earlier steps have started, are up. It does nothing if needed is empty, or if step already asks
-// whether all nodes are up.
+// addStartCheck adds a precondition to step: the operator must confirm that model.neededStarts,
+// which earlier steps have started or repaired, work. It does nothing if that list is empty, or if
+// step already asks whether all nodes are up.
 //
 // The check is repeated in every step that needs these nodes, because a step may be printed far
 // below the one that starts them, and be taken much later. Measured with Restate 1.8.1: while a log
 // server was still down, a command that seals the logs stopped 3 of 4 partitions, in each of three
 // runs.
-func (d *definition) addStartCheck(step *actions.Step, needed []cluster.NodeID) {
+func (d *definition) addStartCheck(model *model, step *actions.Step) {
 	asksForAllNodes := lists.Overlap(step.Checks,
 		[]actions.Check{actions.NodesAreUp, actions.MembersAreUp, actions.NoRestarts})
-	if len(needed) == 0 || asksForAllNodes {
+	if len(model.neededStarts) == 0 || asksForAllNodes {
 		return
 	}
 	check := checkTemplate{
@@ -96,21 +85,14 @@ func (d *definition) addStartCheck(step *actions.Step, needed []cluster.NodeID) 
 		command: statusCommand,
 		outcome: "If not, skip this step.",
 	}
-	if !d.usesStartedNodes && lists.Overlap(d.requires, requires(logsCanBeSealed, writableLogsCanBeSealed)) {
+	if slices.ContainsFunc(model.neededStarts, model.status.IsImpaired) { // such a node was up all along
+		check.text, check.command = "Check that the report on a new capture shows no fault of {nodes}.", ""
+	}
+	if d.beginsSeal() && !model.mayAddNode() {
 		check.outcome = "If not, skip this step: it would begin a seal that cannot finish, which stops the log."
 	}
 	step.Checks = append(step.Checks, actions.StartsSucceeded)
-	step.Preconditions = append(step.Preconditions, withAddress(check.expand(message.Nodes(needed...)), d.address))
-}
-
-// withAddress returns check with the option --address appended to its restatectl command, so that
-// the command queries that node instead of localhost. It returns check unchanged if the address or
-// the command is empty. Unlike --single-address, the option overrides RESTATECTL_ADDRESS.
-func withAddress(check actions.Instruction, address string) actions.Instruction {
-	if address != "" && len(check.Command) > 0 {
-		check.Command = check.Command.Append(message.New("--address {}", address))
-	}
-	return check
+	step.Preconditions = append(step.Preconditions, check.expand(message.Nodes(model.neededStarts...)))
 }
 
 // askWhetherNodesAreUp returns the sentence that states which nodes the operator must find running.

@@ -18,7 +18,6 @@ import (
 func TestPlan_ChecksTheStartsThatAStepNeeds_Decisions(t *testing.T) {
 	var (
 		move     = actions.MoveLogWrites.For(message.Logs(0))
-		spread   = actions.UseAllLogServers.For(message.Logs(0))
 		trim     = actions.TrimLogs.For(message.Args{Logs: []cluster.LogID{0}, Partitions: []cluster.PartitionID{0}})
 		lower    = actions.LowerLogReplication.For(message.Args{Replication: cluster.Replication{Node: 1}})
 		replace  = actions.ReplaceLostNode.For(message.Nodes(3, 4))
@@ -36,7 +35,10 @@ func TestPlan_ChecksTheStartsThatAStepNeeds_Decisions(t *testing.T) {
 		{"a seal that the other members can finish", given.Down(5), move, false},
 		{"a seal that needs the started members", given.All(twoOf4, given.Down(3, 4)), move, true},
 		{"the same with their hosts off", given.All(twoOf4, given.HostOff(3, 4)), move, true},
-		{"a seal that adds the started node to the nodeset", given.Down(5), spread, true},
+		{"a drain that the other members can seal for", given.Down(5), actions.DrainWorker.For(message.Nodes(1)), false},
+		{"a drain whose seal needs the started members", needsFourthMember, actions.DrainWorker.For(message.Nodes(1)), true},
+		{"a replication whose new segments may select the started node", given.Down(5),
+			actions.LowerLogReplication.For(message.Args{Replication: cluster.Replication{Node: 5}}), true},
 		{"a new replication, which seals all logs", given.All(twoOf4, given.Down(3, 4)), lower, true},
 		{"a trim that needs the started member", given.All(given.SealedOn(1, 5), given.Down(5)), trim, true},
 		{"a trim that has a write quorum", given.All(given.SealedOn(1, 2, 5), given.Down(5)), trim, false},
@@ -56,6 +58,31 @@ func TestPlan_ChecksTheStartsThatAStepNeeds_Decisions(t *testing.T) {
 				t.Errorf("the step has the checks %q; one is about nodes being up: %t, want %t", steps[0].Checks, got, row.want)
 			}
 		})
+	}
+}
+
+// Restate selects a read-write log server for new segments even while it is down.
+func TestNeededStarts_SpreadNeedsReturnedMember(t *testing.T) {
+	r := run{model: *modelOf(t, given.Down(5), afterStep(actions.StartEmpty, 5))}
+	r.done = []doneStep{{before: *modelOf(t, given.Down(5), nil)}}
+	spread := queuedAction{Action: actions.UseAllLogServers.For(message.Logs(0))}
+	if got, want := r.neededStarts(spread, nil), (nodeList{5}); !slices.Equal(got, want) {
+		t.Errorf("neededStarts() = %v, want %v", got, want)
+	}
+}
+
+// If the start fails, the operator skips the new segment too, so a new leader still needs the members.
+func TestNeededStarts_IgnoresEffectsOfSkippedSteps(t *testing.T) {
+	status := modelOf(t, needsFourthMember, nil).status
+	steps := NewPlan(status,
+		remedies.Goal{Actions: append(remedies.StartActions(status, 3, 4), actions.MoveLogWrites.For(message.Logs(0)))},
+		remedies.Goal{Stage: remedies.Later, Actions: actions.List{actions.UnpinLeader.For(message.Partitions(0))}},
+	).LaterSteps
+	if len(steps) != 1 {
+		t.Fatalf("the plan has %d later steps, want 1", len(steps))
+	}
+	if !slices.Contains(steps[0].Checks, actions.StartsSucceeded) {
+		t.Errorf("the step has the checks %q, want %s among them", steps[0].Checks, actions.StartsSucceeded)
 	}
 }
 

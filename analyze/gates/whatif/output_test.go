@@ -22,7 +22,7 @@ var healthyCapture = testpath.Captures("exports/healthy-3node-1.7.12")
 // The cluster has three nodes, and a replication of {node: 2} for both logs and partitions.
 func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 	const logs, partitions = "--log-replication '{node: 3}'", "--partition-replication '{node: 3}'"
-	command := regexp.MustCompile(`restatectl config set (.*)`)
+	command := regexp.MustCompile(`restatectl config set (.*) --address http://127.0.0.1:22010/`)
 	for name, test := range map[string]struct {
 		copies uint8
 		change func(*whatif.ReplicationReport)

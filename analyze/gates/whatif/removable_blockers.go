@@ -384,9 +384,7 @@ func (r *removalChecker) describeRisk(risk *RemainingRisk, budget *sim.Budget) s
 	if warning == "" {
 		return ""
 	}
-	// Do not suggest adding a node, because the replicas on a node that joins now would never catch
-	// up.
-	if r.status.Has(health.CannotReplay) {
+	if planner.ObjectionTo(r.status, actions.Action{Kind: actions.AddLogServer}) != nil {
 		return warning
 	}
 	return warning + " Consider adding a node first."

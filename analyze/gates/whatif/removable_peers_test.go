@@ -129,9 +129,9 @@ func TestRemoveNodes_AsksNodeThatStays(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			steps := reportOnRemoving(t, test.fact, "N5").Nodes[0].Steps
-			want := "restatectl nodes remove --nodes N5 --address " + string(nodes.Get(test.want).Address)
-			if got := steps[len(steps)-1].Command.String(); got != want {
-				t.Errorf("the last command is %q, want %q", got, want)
+			got, want := steps[len(steps)-1].LabelledLines(), string(nodes.Get(test.want).Address)
+			if !strings.Contains(strings.Join(got, " "), want) {
+				t.Errorf("the last step is %q, want the address %s in it", got, want)
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -49,8 +50,11 @@ func (r *replay) objectionsToEmptyStart(step *actions.Step) (reasons []string) {
 	return reasons
 }
 
+var listLogsCommand = regexp.MustCompile(
+	`^(restatectl logs list|env -u RESTATECTL_ADDRESS restatectl logs list --single-address \S+)$`)
+
 func checksNodesets(check actions.Instruction) bool {
-	return strings.Contains(check.Text.String(), "no nodeset has") && check.Command.String() == "restatectl logs list"
+	return strings.Contains(check.Text.String(), "no nodeset has") && listLogsCommand.MatchString(check.Command.String())
 }
 
 // mayBeInOpenSegment reports whether the given node may be in the nodeset of the log's open segment

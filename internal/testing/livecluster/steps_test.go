@@ -31,8 +31,11 @@ func (op *operator) execute(step recording.Step) {
 	op.meetChecks(step)
 	op.prepareToJoin(step.Precondition)
 	op.checkMetadataAddresses(step.Precondition)
+	if step.HasChangingCommand() { // only the step says where its command goes
+		step.Command = step.CommandWithSetup()
+	}
 	if running := op.running(); len(running) > 0 {
-		step.Command = strings.Replace(step.Command, "http://HOST:5122", running[0].address(), 1)
+		step.Command = strings.ReplaceAll(step.Command, "http://HOST:5122", running[0].address())
 	}
 	switch {
 	case step.Action == actions.TrimLogs && op.isLiteral:
@@ -317,7 +320,8 @@ func (op *operator) awaitEffect(step recording.Step) {
 
 // isTrimmed reports whether the logs of a step that trims have only one segment each.
 func (op *operator) isTrimmed(step recording.Step) bool {
-	logs, _, _ := strings.Cut(strings.TrimPrefix(step.CommandForAnyNode(), "restatectl snapshots create"), " --trim-log")
+	_, arguments, _ := strings.Cut(step.Command, "restatectl snapshots create")
+	logs, _, _ := strings.Cut(arguments, " --trim-log")
 	return nil == op.expect("restatectl logs describe --all"+logs, func(output string) bool {
 		count := strings.Count(output, " segments shown")
 		return count > 0 && strings.Count(output, "\n1/1 segments") == count

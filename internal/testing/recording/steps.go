@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -68,7 +69,7 @@ var formerChecks = []actions.Kind{"verify-logs-trimmed", "verify-nodes-online"}
 
 // readOnlyPattern matches the commands that change nothing. Any other command counts as a change.
 var readOnlyPattern = regexp.MustCompile(
-	`^(restate-lint |restatectl ((--address|--single-address) \S+ )?` +
+	`^(restate-lint |(env -u RESTATECTL_ADDRESS )?restatectl ((--address|--single-address) \S+ )?` +
 		`(status|sql|[\w-]+ (list|describe|get|digest|info))\b)`)
 
 // HasChangingCommand reports whether the step has a command that changes the cluster.
@@ -81,10 +82,18 @@ func (s Step) CommandForAnyNode() string {
 	command, selectsNode := strings.CutPrefix(s.Command, planner.WithoutAddressVariable)
 	if selectsNode {
 		command, _, _ = strings.Cut(command, " --single-address ")
-	} else if s.Action == actions.RemoveNodes {
+	} else if s.Action == actions.RemoveNodes || s.Action == actions.ProvisionCluster { // in older recordings
 		command, _, _ = strings.Cut(command, " --address ")
 	}
 	return command
+}
+
+// setupPattern matches the command with which a step tells restatectl where the cluster is.
+var setupPattern = regexp.MustCompile(`^export RESTATECTL_ADDRESS=[^;]+`)
+
+// CommandWithSetup returns the command of the step as a line for a shell that knows no address yet.
+func (s Step) CommandWithSetup() string {
+	return cmp.Or(setupPattern.FindString(s.PreconditionCommand), "unset RESTATECTL_ADDRESS") + "; " + s.Command
 }
 
 // IsCheck reports whether the step leaves the cluster unchanged. A ReadGuide step does not count as
@@ -127,6 +136,8 @@ type Situation struct {
 	// HasStartFailed is true if the nodes that the plan starts do not come up. The operator then
 	// skips each step that has the check actions.StartsSucceeded.
 	HasStartFailed bool `json:"start_failed,omitempty"`
+	// TakesOnlyFirstStep is true if something interrupts the operator after the first step.
+	TakesOnlyFirstStep bool `json:"only_first_step,omitempty"`
 	// Note is a rule whose findings the operator resolves even if they are only notes.
 	Note string `json:"note,omitempty"`
 	// IsUnprovisioned is true if the cluster has never been provisioned.
@@ -149,7 +160,7 @@ func (s Situation) Plan(a *Answer) (plan []Step) {
 			continue
 		}
 		plan = append(plan, step)
-		if step.Question() != nil {
+		if step.Question() != nil || s.TakesOnlyFirstStep {
 			break
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/facts"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
@@ -102,6 +103,8 @@ func renderAllFailures(s *evidence.Capture, render func(*health.Status) string) 
 func renderDiagnosis(c *health.Status) string {
 	text := renderStatus(c, facts.ConditionTexts(c)+"\n")
 	for _, step := range planner.Steps(c) {
+		// The address would tell otherwise equal plans apart.
+		step.Preconditions = lists.Filter(step.Preconditions, func(i actions.Instruction) bool { return !i.IsSetup })
 		text += "\n- " + strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n  ")
 	}
 	return text

@@ -272,3 +272,42 @@
   exit: [1]
   json:
     'captures.0.plan.#(action=="restart-with-change")': null
+
+# The cluster grew from N1, has no snapshot repository, and then lost the disk of N1. In removed.tar.gz
+# (1.7.12), N1 was removed by force. In wiped.tar.gz (1.8.1), it came back empty, and exited. One power cut
+# of N2 then lost 131 of 291 and 97 of 193 acknowledged writes. After a flush, power cuts lost none.
+- run: check --steps first-disk-lost/removed.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.0.action': flush-replicas
+    'captures.0.plan.0.branch': null
+  says: ['(?s)storage compact --database partition-store.*worker\.snapshots\.destination']
+  never: ['needless']
+- run: check --steps first-disk-lost/wiped.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.0.action': flush-replicas
+    'captures.0.plan.0.branch': null
+  says: ['(?s)storage compact --database partition-store.*worker\.snapshots\.destination', 'without the disk of N1']
+  never: ['needless']
+# N1 was removed after the stores had been flushed.
+- run: check --steps first-disk-lost/flushed.tar.gz
+  exit: [1]
+  says: ['snapshots create']
+  never: ['storage compact --database']
+# This cluster had three nodes from the beginning, so each record still has a copy.
+- run: check --steps first-disk-lost/born-with-three.tar.gz
+  exit: [1]
+  says: ['snapshots create']
+  never: ['storage compact --database']
+
+# N1 of a grown cluster without a repository is in the state data-loss, and a worker has crashed since.
+# Two partitions have stopped. The other two serve from memory, and would not survive another crash.
+- run: check --steps first-disk-lost-and-worker-crashed/capture.tar.gz
+  exit: [1]
+  says: ['(?s)storage compact --database partition-store.*EITHER,']
+# A grown cluster that lost N1 after a flush.
+- run: check --steps first-disk-lost-and-worker-crashed/flushed.tar.gz
+  exit: [1]
+  says: ['snapshots create']
+  never: ['storage compact --database']

@@ -100,3 +100,87 @@
   exit: [1]
   says: ['old disk of N2 is gone']
   never: ['logs reconfigure', 'config set']
+
+# With a log replication of 1, the host of N2 is off and its disk is deleted. N2 led no partition, so all
+# four served. Within 20 s of making N2 read-only, three stopped, and making it read-write did not help.
+- run: removable N2 only-copy-lost-1.8.1/capture.tar.gz
+  exit: [1]
+  says: ['No tested repair is known', 'existing data directory']
+  never: ['storage-state read-only']
+- run: whatif --replication 2 only-copy-lost-1.8.1/capture.tar.gz
+  exit: [1]
+  says: ['\ANO']
+# Here the logs can be sealed without the lost N1, and its drain did no harm.
+- run: removable N1 only-copy-lost-1.8.1/sealable.tar.gz
+  exit: [1]
+  says: ['set-storage-state --nodes N1 --storage-state read-only']
+
+# With a log replication of 1 on Restate 1.7.12, the host of N2 is off and its disk is deleted. A new node
+# with all roles took over partition 2, which then stopped, because its log could not be sealed.
+- run: check --steps only-copy-lost-1.7.12/capture.tar.gz
+  exit: [1]
+  says: ['cannot be sealed', 'follow the steps that this command prints']
+  never: ['(?i)add a new node', 'On any new node']
+- run: removable N2 only-copy-lost-1.7.12/capture.tar.gz
+  exit: [1]
+  says: ['cannot be sealed']
+  never: ['(?i)consider adding a node']
+# With a replication of 2, a new node does no harm.
+- run: check --steps only-copy-lost-1.7.12/sealable.tar.gz
+  exit: [0]
+  says: ['add a new node']
+
+# The host of the drained N1 is off, and no open segment lists N1. Raising the log replication from 1 to 2
+# kept all 1,627 acknowledged writes.
+- run: whatif --replication 2 replication-lowered-beside-a-drained-host/capture.tar.gz
+  exit: [0]
+  says: ['config set --log-replication \S+ 2\S+ --address http://10\.0\.0\.12:5122/']
+
+# With a log replication of 1, N2 was drained while its host was off, and three partitions have stopped.
+# If its disk is gone, no later report can do more.
+- run: check --steps only-copy-drained-and-off/capture.tar.gz
+  exit: [1]
+  says: ['No tested repair is known', '(?s)EITHER.*Check a new capture.*left for the next report.*OR,']
+  never: ['(?s)OR, if the old disk.*left for the next report']
+- run: whatif --replication 2 only-copy-drained-and-off/capture.tar.gz
+  exit: [1]
+
+# With a log replication of 1, a member of open nodesets is down. In capture.tar.gz, its storage state was
+# edited to data-loss. On a running cluster, the logs stopped within half a minute of that change.
+- run: check --steps only-copy-marked-as-lost/down.tar.gz
+  exit: [1]
+  says: ['cannot be sealed']
+- run: check --steps only-copy-marked-as-lost/capture.tar.gz
+  exit: [1]
+  says: ['cannot be sealed']
+
+# Five nodes have a log replication of 1, and the host of N2 is off. While it was, each of these stopped
+# partitions: a drain, an unpin, an unfreeze, and the stop of a follower that another worker replaced.
+- run: removable N4 only-copy-off-among-five/capture.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#(action=="drain-log-server").checks': [starts-succeeded]
+    'nodes.0.steps.#(action=="drain-worker").checks': [starts-succeeded]
+  says: ['existing data directory', 'Check that N2 is up']
+- run: removable N3 only-copy-off-among-five/pinned.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#(action=="add-node").checks': [starts-succeeded]
+    'nodes.0.steps.#(action=="unpin-leader").checks': [starts-succeeded]
+- run: removable N3 only-copy-off-among-five/frozen.tar.gz
+  exit: [1]
+  never: ['placement unfreeze', '(?i)add a new node']
+- run: check --steps only-copy-off-among-five/follower.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="restart-with-change").checks': [starts-succeeded]
+- run: whatif --without N5 only-copy-off-among-five/follower.tar.gz
+  exit: [1]
+  says: ['\ANO']
+
+# With a log replication of 1, a drained member of open nodesets is down. If its disk is gone, a new worker
+# or a drain of the leader N1 stops partitions permanently.
+- run: removable N1 only-copy-drained-beside-a-leader/capture.tar.gz
+  exit: [1]
+  says: ['existing data directory', 'OR, if']
+  never: ['(?s)OR, if.*(worker-state draining|storage-state read-only|Add a replacement node|Start another node)']

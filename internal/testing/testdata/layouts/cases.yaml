@@ -151,3 +151,22 @@
     captures.0.health.service: outage
     'captures.0.plan.#(stage=="repair")#|#.action': [set-aside-other-cluster, start-on-original-disk, check-again, no-known-repair]
   says: ['address of N1 answers for another cluster', 'Do not start N1 with an empty disk']
+
+# N1 was killed, and an unrelated cluster of one node took its address (Restate 1.8.1). Although
+# RESTATECTL_ADDRESS named N2, a drain changed the other cluster, and `logs reconfigure` stopped all our
+# partitions. With --single-address, the same commands did no harm.
+- run: removable N1 other-cluster-at-a-dead-address/capture.tar.gz
+  exit: [1]
+  says: ['logs reconfigure[^\n]* --single-address http://10\.0\.0\.12:5122/', 'Give every restatectl command']
+  never: ['Run: restatectl']
+# This cluster has grown from N1. The urgent snapshot printed "Snapshot created", but for the other cluster.
+- run: check other-cluster-at-a-dead-address/grown.tar.gz
+  exit: [0]
+  says: ['another cluster', 'start the node', 'snapshots create 0-3 --request-timeout \d+ --single-address',
+         'partition-store --single-address']
+  never: ['Run: restatectl snapshots', 'OUTAGE']
+# The script that drops segments cannot take --single-address.
+- run: removable N1 other-cluster-at-a-dead-address/grown.tar.gz
+  exit: [1]
+  says: ['cannot be dropped while another cluster answers']
+  never: ['if-the-trim-is-stuck']

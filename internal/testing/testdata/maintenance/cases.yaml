@@ -35,7 +35,7 @@
 - run: removable N4,N5 captures.tar.zst/scaled-down/3-trimmed
   exit: [0]
   json:
-    'nodes.0.steps.#(command%"*restatectl *")#.command': ['restatectl nodes remove --nodes N4,N5 --address http://127.0.0.1:21010/']
+    'nodes.0.steps.#(command%"*restatectl *")#.command': ['restatectl nodes remove --nodes N4,N5']
   says: ['nodes remove --nodes N4']
 
 # Done: Both removed.

@@ -233,3 +233,11 @@
   exit: [1]
   says: [Do not switch]
   never: ['config set', 'need the switch']
+
+# This export was written by hand, as if it had been taken on a machine that is not a node. There, a
+# command without an address sealed the log of an unrelated server on localhost.
+- run: check --steps open-segment-with-unknown-member
+  exit: [1]
+  says: ['(?s)export RESTATECTL_ADDRESS=http://pay-0:5122,http://pay-1:5122,http://pay-2:5122\n.*logs reconfigure',
+         '--single-address http://pay-0:5122']
+  never: ['--address http']

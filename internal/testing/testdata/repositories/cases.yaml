@@ -25,7 +25,7 @@
   json:
     'captures.0.plan.#(branch=="disk-lost")#.action': [move-log-writes, inspect-volume, remove-metadata-member, move-data-aside,
       allow-empty-disk, start-empty, join-metadata-store, use-all-log-servers, configure-snapshots, trim-logs]
-    'captures.0.plan.#(action=="configure-snapshots").checks': [nodes-rejoined]
+    'captures.0.plan.#(action=="configure-snapshots").checks': [nodes-rejoined, starts-succeeded]
   says: ['Do not wait for a bucket', 'a report may look healthy', 'nodeset has N3 again',
     'already started with that same URL', 'If it keeps refusing']
   never: ['has no quorum', 'causes downtime']

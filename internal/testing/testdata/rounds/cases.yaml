@@ -69,7 +69,7 @@
   json:
     'captures.0.plan.#(stage=="repair")#.action': [configure-snapshots, trim-logs]
     'captures.0.plan.#(action=="trim-logs").checks': [round-verified]
-    'captures.0.plan.#(action=="trim-logs").precondition_command': restate-lint check NEW-CAPTURE
+    'captures.0.plan.#(action=="trim-logs").precondition_command': export RESTATECTL_ADDRESS=http://127.0.0.11:5122/; restate-lint check NEW-CAPTURE
   says: ['(?i)keep any old disk of N4', '(?i)do not remove any log server', 'Do not set a snapshot interval']
   never: ['(?i)set worker\.snapshots\.snapshot-interval']
 

@@ -1,0 +1,149 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// This file decides, once for a plan, to which nodes its restatectl commands go. Without an address,
+// restatectl connects to localhost, where an unrelated server may be running.
+
+// WithoutAddressVariable is the prefix for a restatectl command that uses --single-address. It
+// unsets RESTATECTL_ADDRESS, because restatectl 1.7.12 refuses that option while the variable is
+// set.
+const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
+
+const (
+	// anyHost is the address that a command gets if the capture shows no suitable node.
+	anyHost                = "http://HOST:5122"
+	replaceHostInstruction = "Replace HOST with a running node that has the admin role, and that no step stops."
+	// maxRouteAddresses limits the nodes that a route lists if the capture does not show which run.
+	maxRouteAddresses = 3
+)
+
+// A route is the way in which the restatectl commands of a plan reach the captured cluster.
+type route struct {
+	// addresses are the value for RESTATECTL_ADDRESS. The list is never empty.
+	addresses []string
+	// admin is the address for a command that needs one particular admin node, or anyHost.
+	admin string
+	// isMixed is true if the address of some node leads to another cluster. Measured with restatectl
+	// 1.7.12: it asks that address too, whichever one it is given, and then acts on the metadata with
+	// the highest version. Only --single-address prevents that.
+	isMixed bool
+}
+
+// newRoute chooses the nodes that receive the commands of the plan for goals. They respond, and no
+// goal stops, replaces or removes them. Admin nodes without a fault are preferred. If the capture
+// lists no nodes, the route is the address at which the capture was taken.
+func newRoute(status *health.Status, goals []remedies.Goal) route {
+	capture := status.Evidence().Capture
+	nodes := capture.EffectiveMetadata().Nodes
+	isDisplaced := make(map[cluster.NodeID]bool)
+	for _, goal := range goals {
+		for _, action := range goal.Actions {
+			for _, id := range action.Args.Nodes {
+				isDisplaced[id] = isDisplaced[id] || definitionOf(action.Kind).displacesNodes()
+			}
+		}
+	}
+	leadsAstray := func(n *snapshots.Node) bool { return capture.Record.LeadsToOtherCluster(n.Address) }
+	usable := nodes.Registered(func(n *snapshots.Node) bool {
+		return !isDisplaced[n.ID] && !status.IsUnresponsive(n.ID) && !leadsAstray(n) &&
+			!n.StorageState.IsOutOfService() && !n.StorageState.IsDraining() && safeAddress(nodes, n.ID) != ""
+	})
+	r := route{addresses: []string{anyHost}, admin: anyHost, isMixed: len(nodes.Registered(leadsAstray)) > 0}
+	isWorkingAdmin := func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleAdmin) && !status.IsImpaired(n.ID) }
+	if admins := lists.Filter(usable, isWorkingAdmin); len(admins) > 0 {
+		usable, r.admin = admins, string(admins[0].Address)
+	}
+	count := min(len(usable), 1)
+	if status.Basis == health.MetadataOnly {
+		count = min(len(usable), maxRouteAddresses)
+	}
+	if count > 0 {
+		r.addresses = lists.Map(usable[:count], func(n *snapshots.Node) string { return string(n.Address) })
+	} else if recorded := CaptureAddress(capture); recorded != "" && nodes == nil {
+		r.addresses = strings.Split(recorded, ",")
+	}
+	return r
+}
+
+// Addressed returns a restatectl command with the option that sends it to the cluster of status. A
+// report must use it for each command that changes the cluster and is not a step of a plan.
+func Addressed(status *health.Status, command string) string {
+	r := newRoute(status, nil)
+	if r.isMixed {
+		return r.send(message.Verbatim(command)).String()
+	}
+	return command + " --address " + r.addresses[0]
+}
+
+// send returns command as the operator has to run it after the setup of the route. That is command
+// itself, unless the route is mixed and command runs restatectl without choosing a node.
+func (r route) send(command message.Message) message.Message {
+	line := command.String()
+	if !r.isMixed || !strings.HasPrefix(line, "restatectl ") || strings.Contains(line, "-address ") {
+		return command
+	}
+	return message.New(WithoutAddressVariable+"{} --single-address {}", line, r.admin)
+}
+
+// apply sends the commands of step along the route. If the step uses restatectl, directly or through
+// a procedure of the guide, its first precondition then sets restatectl up.
+func (r route) apply(step *actions.Step) {
+	commands := step.Command.Append(step.Verification).String() + step.Preconditions.CommandLine() +
+		step.Round.Items.CommandLine()
+	if !strings.Contains(commands, "restatectl ") && !strings.Contains(step.Command.String(), guideCommand) {
+		return
+	}
+	sendAll := func(list actions.Instructions) actions.Instructions {
+		return lists.Map(list, func(item actions.Instruction) actions.Instruction {
+			item.Command = r.send(item.Command)
+			return item
+		})
+	}
+	step.Command, step.Round.Items = r.send(step.Command), sendAll(step.Round.Items)
+	step.Preconditions = slices.Insert(sendAll(step.Preconditions), 0, r.setup())
+}
+
+// setup returns the instruction that makes all later restatectl commands follow the route.
+func (r route) setup() actions.Instruction {
+	setup := actions.Instruction{
+		Text:    message.New("Point restatectl at this cluster, for all steps."),
+		Command: message.New("export RESTATECTL_ADDRESS={}", strings.Join(r.addresses, ",")),
+		IsSetup: true,
+	}
+	address := r.addresses[0]
+	if r.isMixed {
+		address = r.admin
+		setup.Text = message.New("Give every restatectl command the option --single-address {}. "+
+			"Otherwise it also asks the other cluster, and can damage both.", address)
+		setup.Command = message.New("unset RESTATECTL_ADDRESS")
+	}
+	if endpoint, _ := cluster.ParseEndpoint(text.Untrusted(address)); endpoint.IsHostLocal() {
+		setup.Outcome = message.New("That address is right only on the machine of the cluster.")
+	} else if address == anyHost {
+		setup.Outcome = message.New(replaceHostInstruction)
+	}
+	return setup
+}
+
+// scriptReachesCluster guards the steps that run a script of the manual, which cannot take
+// --single-address. It requires that no address of a node leads to another cluster.
+var scriptReachesCluster = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate { return yesIf(!model.route().isMixed) },
+	refusal: says("The segments that name {any} cannot be dropped while another cluster answers at the address of " +
+		"a node, because the script could edit the wrong cluster. That server has to give up the address first."),
+	mayPass: true,
+}
