@@ -23,8 +23,15 @@ func init() {
 // N2 is not a worker, so it is never a sequencer, and all partitions keep serving without it. But no
 // log can be sealed without N2, because N2 may have the only copy of the last record.
 func startWithOneCopy(t testing.TB, settings string) *Cluster {
-	return startNodes(t, "1.8.1", nodesWithRoles(settings, [][]string{allRoles, voterRoles, allRoles}),
+	return startWithOneCopyOn(nil, t, settings)
+}
+
+// startWithOneCopyOn is like startWithOneCopy, but gives each node its own address in network.
+func startWithOneCopyOn(network *network, t testing.TB, settings string) *Cluster {
+	c := newCluster(network, t, "1.8.1", 0)
+	c.startNodes(nodesWithRoles(settings, [][]string{allRoles, voterRoles, allRoles}),
 		"--log-replication", "1", "--partition-replication", "1", "--log-default-nodeset-size", "3")
+	return c
 }
 
 // survivesFailedStart is the run in which N2 exits when the plan starts it. The operator takes the

@@ -224,6 +224,9 @@ func (op *operator) restoreWorkerRole() {
 	for _, id := range running {
 		op.awaitAlive(id)
 	}
+	if op.beforeWorkersReturn != nil {
+		op.beforeWorkersReturn()
+	}
 	op.delayLateMember()
 	for _, id := range running {
 		if op.node(id).isWorkerSuspended {

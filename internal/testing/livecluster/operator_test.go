@@ -43,6 +43,8 @@ type operator struct {
 	hasDocumentsOnly bool
 	// isUnprovisioned is true while the servers run, and no cluster exists yet.
 	isUnprovisioned bool
+	// hasStartFailed makes the operator skip the steps that need the nodes which a plan starts.
+	hasStartFailed bool
 	// mustProgress makes it a product fault if two reports in a row ask for the same changes, or if a
 	// write is missing after verifyRebuild.
 	mustProgress bool
@@ -54,6 +56,8 @@ type operator struct {
 	captureFlags []string
 	// beforeGateCapture, if set, is called before each capture of runRestartLoop.
 	beforeGateCapture func()
+	// beforeWorkersReturn, if set, is called in a cold start once all log servers are back.
+	beforeWorkersReturn func()
 	// previousServer is the server binary from before a downgrade.
 	previousServer string
 	// formerPort is the port of N1 from before all addresses changed, or 0.
@@ -139,6 +143,7 @@ func (op *operator) ask(question []string, expected recording.Expectation) (*rec
 		Note:       op.note,
 
 		IsUnprovisioned: op.isUnprovisioned,
+		HasStartFailed:  op.hasStartFailed,
 	}}
 	began := time.Now()
 	switch {
