@@ -2,13 +2,14 @@ package statediff
 
 import (
 	"testing"
+	"time"
 
 	"restate-lint/analyze"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-func TestRewoundLogs_Decisions(t *testing.T) {
+func TestFindRewind_Decisions(t *testing.T) {
 	type chain = []snapshots.Segment
 	segment := func(index cluster.SegmentIndex, base cluster.LSN) snapshots.Segment {
 		return snapshots.Segment{Kind: snapshots.Replicated, Index: index, BaseLSN: base}
@@ -67,8 +68,83 @@ func TestRewoundLogs_Decisions(t *testing.T) {
 			if test.change != nil {
 				test.change(after)
 			}
-			if got := len(RewoundLogs(stateWith(test.before), after)) > 0; got != test.want {
-				t.Errorf("RewoundLogs() reports the log: %t, want %t", got, test.want)
+			if got := !FindRewind(stateWith(test.before), after).IsZero(); got != test.want {
+				t.Errorf("FindRewind() reports the log: %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+// Before, N1 leads in epoch 3, and has applied LSN 300 of a segment that begins at LSN 10.
+func TestFindRewind_AppliedLSN_Decisions(t *testing.T) {
+	stateWith := func(progress snapshots.Progress, bases ...cluster.LSN) *State {
+		log := new(snapshots.Log)
+		for i, base := range bases {
+			log.Segments = append(log.Segments,
+				snapshots.Segment{Kind: snapshots.Replicated, Index: cluster.SegmentIndex(i), BaseLSN: base})
+		}
+		return &State{
+			LogIDs: []cluster.LogID{0}, Chains: map[cluster.LogID]*snapshots.Log{0: log},
+			growth: growth{progress: map[cluster.PartitionID]snapshots.Progress{0: progress}},
+		}
+	}
+	led := func(epoch cluster.LeaderEpoch, applied cluster.LSN) snapshots.Progress {
+		return snapshots.Progress{Applied: applied, ObservedEpoch: epoch, LedEpoch: epoch}
+	}
+	for _, test := range []struct {
+		name           string
+		hasFinalChains bool
+		after          *State
+		want           bool
+	}{
+		{"a new leader continues", true, stateWith(led(4, 301), 10, 301), false},
+		{"a new leader is behind", false, stateWith(led(4, 150), 10, 150), true},
+		{"a new leader is behind in the same segment", false, stateWith(led(4, 150), 10), true},
+		{"all replicas rebuild their stores", true, stateWith(snapshots.Progress{Applied: 150, ObservedEpoch: 4}, 10, 301), false},
+		{"a former leader is cut off", true, stateWith(led(2, 150), 10), false},
+		{"the same leader has an older status", true, stateWith(led(3, 290), 10), false},
+		{"a new leader reports no LSN", true, stateWith(led(4, 0), 10, 301), false},
+		{"the segment was sealed as empty", true, stateWith(led(4, 12), 10, 10), false},
+		{"the log has regained its length", true, stateWith(led(4, 500), 10, 150), true},
+		{"one record was written twice", true, stateWith(led(4, 500), 10, 300), true},
+		{"an export has the new segment", true, stateWith(snapshots.Progress{}, 10, 150), true},
+		{"the segment may have begun during the earlier capture", false, stateWith(led(4, 500), 10, 150), false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			before := stateWith(led(3, 300), 10)
+			before.hasFinalChains = test.hasFinalChains
+			if got := !FindRewind(before, test.after).IsZero(); got != test.want {
+				t.Errorf("FindRewind() reports the log: %t, want %t", got, test.want)
+			}
+			if got, _ := IsUndone(before.Checkpoint(), test.after); got != test.want {
+				t.Errorf("IsUndone() = %t for the checkpoint, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestFindRewind_RepeatedVersion_Decisions(t *testing.T) {
+	first := time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
+	stateWith := func(version cluster.Version, written time.Time) *State {
+		return &State{
+			Versions: Versions{Nodes: version}, Chains: map[cluster.LogID]*snapshots.Log{}, growth: growth{nodesWritten: written},
+		}
+	}
+	for _, test := range []struct {
+		name          string
+		before, after *State
+		want          cluster.Version
+	}{
+		{"written again", stateWith(5, first), stateWith(5, first.Add(time.Minute)), 5},
+		{"unchanged", stateWith(5, first), stateWith(5, first), 0},
+		{"a new version", stateWith(5, first), stateWith(6, first.Add(time.Minute)), 0},
+		{"a rounded timestamp", stateWith(5, first), stateWith(5, first.Add(time.Millisecond)), 0},
+		{"no earlier timestamp", stateWith(5, time.Time{}), stateWith(5, first), 0},
+		{"no later timestamp", stateWith(5, first), stateWith(5, time.Time{}), 0},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := FindRewind(test.before, test.after).RepeatedVersion; got != test.want {
+				t.Errorf("RepeatedVersion = %d, want %d", got, test.want)
 			}
 		})
 	}

@@ -207,6 +207,9 @@ func (c *Capture) describeOrigin() {
 		slices.ContainsFunc(c.Live.Processors, func(p ProcessorStatus) bool { return p.SchemaVersion > 0 })
 	origin.BucketLacksPartitionTable = !c.WasRequested(documents.PartitionTable) &&
 		slices.ContainsFunc(c.Stores, isBucketWithEpochs)
+	if c.Live != nil {
+		origin.Progress = progressOf(c.Live.Processors)
+	}
 	if len(c.Configs) > 0 {
 		origin.OtherKinds = append(origin.OtherKinds, documents.ServerConfigs)
 	}
@@ -216,9 +219,27 @@ func (c *Capture) describeOrigin() {
 	origin.HasCaptureRecord = true
 	origin.CapturedAt = c.Record.CapturedAt
 	origin.FinishedAt = c.Record.FinishedAt
+	origin.FinalLogsVersion, _ = c.Record.FinalVersion(string(documents.BifrostConfig))
 	if c.Record.NoSnapshots {
 		origin.OtherKinds = append(origin.OtherKinds, documents.SnapshotRepository)
 	}
+}
+
+// progressOf returns the value for MetadataOrigin.Progress.
+func progressOf(replicas []ProcessorStatus) map[cluster.PartitionID]snapshots.Progress {
+	all := make(map[cluster.PartitionID]snapshots.Progress)
+	for _, replica := range replicas {
+		p := all[replica.Partition]
+		if replica.LastAppliedLSN > p.Applied {
+			p.Applied, p.ReportTime = replica.LastAppliedLSN, replica.ReportTime
+		}
+		p.ObservedEpoch = max(p.ObservedEpoch, replica.LeaderEpoch)
+		if replica.EffectiveMode == cluster.Leader {
+			p.LedEpoch = max(p.LedEpoch, replica.LeaderEpoch)
+		}
+		all[replica.Partition] = p
+	}
+	return all
 }
 
 // isBucketWithEpochs reports whether store is a copy of a bucket that contains epoch metadata. Such

@@ -113,9 +113,12 @@ type historian struct {
 	// cache, or nil. storedByNaming holds the last such capture for each naming.
 	lastStored     *Sample
 	storedByNaming map[naming]*Sample
-	// lastRestore is the number of the last capture in which a stored version was lower than before,
-	// or 0. Captures are numbered from 1.
+	// lastRestore is the number of the first capture after the last restore, or 0. Captures are
+	// numbered from 1.
 	lastRestore int
+	// checkpoints has an element for each capture that no restore is known to have undone, in
+	// order.
+	checkpoints []checkpoint
 	// latest is the last observation. If the next capture has the same content as repeatable, it is
 	// not processed again, and only updates the time of latest.
 	latest     *observation
@@ -139,6 +142,12 @@ type historian struct {
 	restartedIn        map[cluster.NodeID]int  // see recordRestarts
 	isRestoreTold      map[Time]bool           // the logged restores that dateByLogs has matched
 	position           Time                    // the highest Event.position so far
+}
+
+// A checkpoint is what remains of an observation, to find out later whether a restore undid it.
+type checkpoint struct {
+	state   *statediff.State // see statediff.State.Checkpoint
+	takenBy Time             // 0 if the capture has no date
 }
 
 // readHistory checks the captures of series in order, compares each with the earlier ones, and
@@ -170,7 +179,7 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 	}
 	for _, r := range logs.restores {
 		if !h.isRestoreTold[r.at] {
-			h.addDiscontinuity(&discontinuity{when: exactly(r.at), logged: r.evidence})
+			h.addDiscontinuity(&discontinuity{when: exactly(r.at), logged: r.evidence, undoneAt: r.undoneAt})
 		}
 	}
 	h.finish()
@@ -273,7 +282,11 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 		h.previous != nil && now.state.Versions.Nodes > h.previous.state.Versions.Nodes
 	isRestore := continuity.Has(statediff.OlderInStore) || h.addRewind(now)
 	if isRestore {
+		h.dateLostWrites(now)
 		h.forgetLostHistory(now)
+	}
+	if !now.isStale() {
+		h.checkpoints = append(h.checkpoints, checkpoint{now.state.Checkpoint(), now.taken.Latest})
 	}
 	if isRestore || continuity.Has(statediff.OlderInCache) {
 		h.summary.doubtOrder(lastStored, sample, lastOfSeries, isRestore)
@@ -347,6 +360,22 @@ func (c *CaptureSummary) doubtOrder(before, after, own *Sample, isRestore bool) 
 	}
 	if isRestore && c.MayBeCopy == nil && (before.pattern != after.pattern || after.pattern == "") {
 		c.MayBeCopy = []string{before.name, after.name}
+	}
+}
+
+// dateLostWrites finds the first capture that the latest restore has undone, and records its time
+// in the discontinuity of that restore. restored is the first capture after the restore.
+func (h *historian) dateLostWrites(restored *observation) {
+	d := h.captured.discontinuities[len(h.captured.discontinuities)-1]
+	for i, c := range h.checkpoints {
+		if isUndone, appliedBy := statediff.IsUndone(c.state, restored.state); isUndone {
+			// A name that gives only the day may be too rough to precede the restore.
+			if at := earlierKnown(timeOf(appliedBy), c.takenBy); at < d.when.Latest {
+				d.undoneAt = earlierKnown(d.undoneAt, at)
+			}
+			h.checkpoints = h.checkpoints[:i]
+			return
+		}
 	}
 }
 
@@ -493,9 +522,12 @@ type discontinuity struct {
 	statediff.Continuity
 	capture string // the name of the first capture after it; empty if server logs show it first
 	when    Window
-	// rewound lists the replicated logs that went back although no metadata version decreased. If it
+	// rewind is the proof that the cluster went back although no metadata version decreased. If it
 	// is set, Continuity is zero.
-	rewound []cluster.LogID
+	rewind statediff.Rewind
+	// undoneAt is the earliest moment that a restore is known to have undone, or 0. The backup is
+	// older.
+	undoneAt Time
 	// logged is restore.evidence if the server logs show a restore, and otherwise empty.
 	logged string
 	// replaced is the earlier of the two clusters if the input goes on with another one, or else nil.
@@ -511,14 +543,11 @@ func (d *discontinuity) describe() string {
 	case d.undoes != nil:
 		return wording.JoinNonEmpty(": ", d.capture,
 			"This is the earlier cluster again. It lacks anything that was written to the other one")
-	case len(d.rewound) > 0:
-		return wording.NounWithIDs("log", d.rewound) + wording.Plural(len(d.rewound), " was", " were") +
-			" rewound, as after a restore"
 	case d.Has(statediff.OlderInStore):
 		falls := lists.Map(d.OlderDocuments, statediff.OlderDocument.String)
 		return strings.Join(falls, " and ") + ", as after a restore"
-	case d.logged != "":
-		return "the cluster went back to an earlier state, as after a restore (" + d.logged + ")"
+	case d.isRewind():
+		return "the cluster went back to an earlier state, as after a restore (" + cmp.Or(d.rewind.String(), d.logged) + ")"
 	case d.capture == "":
 		return "a node started in a different cluster, as on an empty volume (the cluster fingerprint differs)"
 	}
@@ -530,16 +559,18 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 	if d.IsOtherCluster() {
 		kind = kindOtherCluster
 	}
-	h.addEvents(h.newChange(d.when, 0, kind, d.describe()))
+	event := h.newChange(d.when, 0, kind, d.describe())
+	event.discontinuity = d
+	h.addEvents(event)
 	if d.IsOtherCluster() || d.Has(statediff.OlderInStore) || d.isRewind() {
 		h.captured.discontinuities = append(h.captured.discontinuities, d)
 	}
 }
 
-// isRewind reports whether rewound logs or the server logs prove that the cluster itself went back
+// isRewind reports whether the captures or the server logs prove that the cluster itself went back
 // to an earlier state. A lower metadata version alone does not prove that, because an export may be
 // outdated.
-func (d *discontinuity) isRewind() bool { return len(d.rewound) > 0 || d.logged != "" }
+func (d *discontinuity) isRewind() bool { return !d.rewind.IsZero() || d.logged != "" }
 
 // dateByLogs matches d, a restore that the captures show, with a restore in the server logs, and
 // returns d. It picks the first logged restore that has not been matched yet and falls within
@@ -552,25 +583,29 @@ func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	}
 	for _, r := range restores {
 		if !h.isRestoreTold[r.at] {
-			h.isRestoreTold[r.at], d.when, d.logged = true, exactly(r.at), r.evidence
+			h.isRestoreTold[r.at], d.when, d.logged, d.undoneAt = true, exactly(r.at), r.evidence, r.undoneAt
 			break
 		}
 	}
 	return d
 }
 
-// addRewind adds a discontinuity if some of Restate's replicated logs went back to an earlier state
-// between the previous observation and the current one. It reports whether it added one. It adds
-// none if a lower metadata version has already revealed a restore in that time.
+// addRewind adds a discontinuity if the cluster went back to an earlier state (see
+// statediff.FindRewind), and reports whether it added one. It compares now with the previous
+// observation, and then with the witnesses, because exports may lie between two full captures. It
+// skips those that precede a restore which is already known.
 func (h *historian) addRewind(now *observation) bool {
-	if h.previous == nil || h.lastRestore > h.previous.number || !h.canBeBaseline(now) {
+	if h.previous == nil || !h.canBeBaseline(now) {
 		return false
 	}
-	logs := statediff.RewoundLogs(h.previous.state, now.state)
-	if len(logs) > 0 {
-		h.addDiscontinuity(h.dateByLogs(&discontinuity{when: pair{h.previous, now}.window(), rewound: logs}))
+	for _, before := range slices.Backward(append(slices.Clip(h.witnesses), h.previous)) {
+		if rewind := statediff.FindRewind(before.state, now.state); !rewind.IsZero() && before.number >= h.lastRestore {
+			h.lastRestore = now.number
+			h.addDiscontinuity(h.dateByLogs(&discontinuity{when: pair{before, now}.window(), rewind: rewind}))
+			return true
+		}
 	}
-	return len(logs) > 0
+	return false
 }
 
 // A versionRange is the oldest and the newest version of one document that addStoreHistory has

@@ -285,11 +285,3 @@ func TestDescribeTrim_SpeaksOfTheMetadataOnlyBetweenTwoCaptures(t *testing.T) {
 		}
 	}
 }
-
-func TestDescribeRewind_NamesTheLogsIfAnotherIncidentIsWorse(t *testing.T) {
-	rewind := &Incident{Period: Period{Title: "log 1 was rewound"}, isRewind: true}
-	tl := &Timeline{Incidents: []*Incident{{Period: Period{Impact: ImpactOutage}}, rewind}}
-	if got, want := tl.describeRewind(), "Also, log 1 was rewound. "+statediff.RewindCaveat; got != want {
-		t.Errorf("describeRewind() = %q, want %q", got, want)
-	}
-}

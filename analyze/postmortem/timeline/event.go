@@ -45,13 +45,14 @@ type Event struct {
 	// IsKey is true if a report prints the event by default. Only Timeline.ListedEvents sets it.
 	IsKey bool `json:"-"`
 
-	transition      transition   // set for a change of a node that the captures show
-	isRoutineChange bool         // a step of draining a node, or a change that Restate makes by itself
-	isConclusion    bool         // a change of health, which follows from other changes
-	position        Time         // where an event of the captures is sorted
-	period          *ErrorPeriod // the error that the event belongs to, or nil
-	errorState      *errorState  // the title and causes of that error at this time, or nil
-	gapReason       string       // SeriesGap.Reason, if the event is a gap
+	transition      transition     // set for a change of a node that the captures show
+	isRoutineChange bool           // a step of draining a node, or a change that Restate makes by itself
+	isConclusion    bool           // a change of health, which follows from other changes
+	position        Time           // where an event of the captures is sorted
+	period          *ErrorPeriod   // the error that the event belongs to, or nil
+	errorState      *errorState    // the title and causes of that error at this time, or nil
+	discontinuity   *discontinuity // the restore or replacement that the event reports, or nil
+	gapReason       string         // SeriesGap.Reason, if the event is a gap
 
 	ofSeveral      string           // the plural form of Description, or "" if it is the same
 	backAfter      Time             // for a plain restart, the time until the node was ready

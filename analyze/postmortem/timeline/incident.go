@@ -28,6 +28,9 @@ type Incident struct {
 	// Errors lists the fingerprints of the errors that are a symptom, a cause or an effect of the
 	// incident.
 	Errors []string `json:"errors,omitempty"`
+	// UndoneAt is, for a restore, the earliest moment that the input proves undone. The backup is
+	// older, so acknowledged writes may be lost at least since then. It is 0 if it is unknown.
+	UndoneAt Time `json:"undone_at,omitzero"`
 
 	errors []*ErrorPeriod // the periods of Errors, the most relevant first
 	// symptom, if it is not empty, replaces Title in the headline. why states the cause in complete
@@ -53,8 +56,8 @@ type Incident struct {
 	hasLastingCause bool
 	// precedesSelection is true if the incident was last seen before the selected time.
 	precedesSelection bool
-	// isRewind is true if rewound replicated logs or the server logs prove a restore.
-	isRewind bool
+	// discontinuity is the restore or the replacement with which the incident began, or nil.
+	discontinuity *discontinuity
 }
 
 // narrowAndListIncidents returns the incidents of all sources, the worst first. It omits those that
@@ -211,8 +214,8 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 		first := cmp.Or(d.undoes, d)
 		incident := replacements[first]
 		if incident == nil {
-			incident = &Incident{Period: Period{Title: first.describe(), Began: first.when}}
-			incident.LastSeen = first.when.Latest
+			incident = &Incident{Period: Period{Title: first.describe(), Began: first.when}, discontinuity: first}
+			incident.LastSeen, incident.UndoneAt = first.when.Latest, first.undoneAt
 			replacements[first] = incident
 			incidents = append(incidents, incident)
 		}
@@ -222,11 +225,8 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 			incident.details = d.describe() + "."
 		case d.IsOtherCluster():
 			incident.Ending, incident.Ended, incident.details = Ongoing, Window{}, statediff.RewindCaveat
-		case d.isRewind():
-			incident.Impact, incident.isRewind = ImpactOlderMetadata, true
 		default:
 			incident.Impact = ImpactOlderMetadata
-			incident.details = "The metadata store was restored, or " + d.capture + " is an outdated export."
 		}
 	}
 	return incidents
@@ -275,7 +275,7 @@ func (i *Incident) rank() rank {
 		return rankSeenEarlier
 	case i.Ending == Undecided && !mayBeFailover:
 		return rankLastSeen
-	case i.isRewind:
+	case i.discontinuity != nil && i.discontinuity.isRewind():
 		return rankRewind
 	case i.isBrief():
 		return rankBrief

@@ -6,13 +6,12 @@ import (
 	"slices"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// This file detects restores in the server logs. The metadata store assigns the leader epochs of
-// each partition and the generations of each node, and normally only increases them. After a
-// restore from a backup, it assigns earlier numbers again.
+// This file detects restores in the server logs. Package statediff does so for captures.
 
 // A restore is a point at which the server logs show that the metadata went back to an earlier
 // state.
@@ -20,41 +19,138 @@ type restore struct {
 	at Time // the start of the first process that got an earlier number
 	// evidence is a clause such as "generation 3 of N1 occurs twice".
 	evidence string
+	// undoneAt is the earliest moment that the logs prove undone. The backup is older.
+	undoneAt Time
 	// earlier is the process that had logged the same number, or a higher one.
 	earlier *serverlog.Process
 }
 
 func (r restore) startTime() Time { return r.at }
 
-// newRestore returns the restore that two messages prove: a counter that normally rises is no
-// higher in the later message than in the earlier one. The parameters was and is are the earlier
-// and the later value. counter and owner are the words for it in restore.evidence, such as
-// "generation" and "N1".
-func newRestore(earlier, later message, counter, owner string, was, is uint64) restore {
-	evidence := fmt.Sprintf("%s %d of %s follows %s %d", counter, is, owner, counter, was)
-	if was == is {
-		evidence = fmt.Sprintf("%s %d of %s occurs twice", counter, is, owner)
+// A counter is a logged value that only grows in a healthy cluster. After a restore from a backup,
+// a new process gets an earlier value again.
+type counter struct {
+	name string
+	// read returns the value in a message and the series to which it belongs, or the value 0.
+	read func(m message) (counterSeries, uint64)
+	// proves reports whether it is proof of a restore that a later process logs m, with a value
+	// that is no higher than in the previous message of its series. Nil means that it always is.
+	proves func(ix *logIndex, m, earlier message) bool
+	// mayRepeat is true if only a lower value is proof.
+	mayRepeat bool
+}
+
+// A counterSeries identifies the messages whose values may be compared. A lower value than that of
+// another node proves nothing, because the clock of that node may be behind.
+type counterSeries struct {
+	node      cluster.NodeID
+	partition uint32
+	epoch     uint64
+	kind      serverlog.Kind
+}
+
+// counters lists all values by which the server logs prove a restore, each with its condition.
+var counters = []counter{
+	// A node wins an epoch that is no higher than one that it had won before.
+	{name: "leader epoch", read: func(m message) (counterSeries, uint64) {
+		return counterSeries{node: m.Process.Node.ID, partition: m.ID}, m.numberIf(m.isVictory() && m.Process.Node.ID != 0)
+	}},
+	// Two processes win the same epoch. A leader logs both the beginning and the end of its
+	// takeover.
+	{name: "leader epoch", read: func(m message) (counterSeries, uint64) {
+		return counterSeries{partition: m.ID, epoch: m.Number, kind: m.Kind}, m.numberIf(m.isVictory())
+	}},
+	// A node starts with a generation that it had before. This detects restores even on releases
+	// that do not log their leaders. A process that shuts down names itself as a peer, which shows
+	// its generation if the log lacks its start.
+	//
+	// The generation also falls if a new server takes the id of a removed node. It then begins with
+	// generation 1, but the log of that first start may be missing, so all nodes must have been
+	// down.
+	{name: "generation", read: func(m message) (counterSeries, uint64) {
+		node := m.Process.Node
+		if m.Kind == serverlog.PeerStopping && m.Peer.ID == node.ID && node.Generation == 0 {
+			node = m.Peer
+		} else if m.Kind != serverlog.JoinedCluster {
+			return counterSeries{}, 0
+		}
+		return counterSeries{node: node.ID}, uint64(node.Generation)
+	}, proves: func(ix *logIndex, m, earlier message) bool {
+		return m.Process.Node.Generation > 1 && ix.followsFullStop(m, earlier)
+	}},
+	// A replica starts, and its log ends before a snapshot that its node had logged, or before the
+	// end of an earlier replay. A replica that rebuilds its store begins earlier, but has the same
+	// end. Lost disks also shorten a log, so all nodes must have been down. That is also so,
+	// whatever their clocks say, if no peer ever saw the node go down.
+	{name: "LSN", mayRepeat: true, read: func(m message) (counterSeries, uint64) {
+		showsLSN := m.Kind == serverlog.SnapshotAvailable || m.Kind == serverlog.ProcessorStarted
+		return counterSeries{node: m.Process.Node.ID, partition: m.ID}, m.numberIf(showsLSN && m.Process.Node.ID != 0)
+	}, proves: func(ix *logIndex, m, earlier message) bool {
+		byPeers := ix.node(m.Process.Node.ID).peerMessages
+		wasMissed := len(byPeers[serverlog.PeerDead])+len(byPeers[serverlog.PeerLeft]) > 0
+		return m.Kind == serverlog.ProcessorStarted && (!wasMissed || ix.followsFullStop(m, earlier))
+	}},
+}
+
+// numberIf returns m.Number if the condition holds, and otherwise 0.
+func (m message) numberIf(condition bool) uint64 {
+	if !condition {
+		return 0
 	}
-	return restore{later.Process.FirstTime, evidence, earlier.Process}
+	return m.Number
+}
+
+// findSigns returns a restore for each message in which the counter c proves one.
+func (ix *logIndex) findSigns(c counter) (signs []restore) {
+	valueOf := func(m message) uint64 { _, value := c.read(m); return value }
+	history := make(map[counterSeries][]message) // the messages since the last sign
+	for _, m := range ix.messages {
+		series, is := c.read(m)
+		if is == 0 {
+			continue
+		}
+		isUndone := func(earlier message) bool { return valueOf(earlier) > is || valueOf(earlier) == is && !c.mayRepeat }
+		if past := history[series]; len(past) > 0 {
+			earlier := past[len(past)-1]
+			if isUndone(earlier) && ix.isOfLaterProcess(m, earlier) && (c.proves == nil || c.proves(ix, m, earlier)) {
+				owner := wording.If(m.Kind == serverlog.JoinedCluster, series.node.String())
+				evidence := fmt.Sprintf("%s %d of %s ", c.name, is, cmp.Or(owner, fmt.Sprint("partition ", m.ID))) +
+					cmp.Or(wording.If(valueOf(earlier) == is, "occurs twice"), fmt.Sprint("follows ", c.name, " ", valueOf(earlier)))
+				first := past[slices.IndexFunc(past, isUndone)]
+				sign := restore{m.Process.FirstTime, evidence, first.Time, earlier.Process}
+				if first.Kind == serverlog.PeerStopping { // the process had this generation all along
+					sign.undoneAt = first.Process.FirstTime
+				}
+				signs = append(signs, sign)
+				delete(history, series)
+			}
+		}
+		history[series] = append(history[series], m)
+	}
+	return signs
 }
 
 // findRestores returns the restores in the order of time. Many nodes and partitions show the same
-// restore, so it keeps only the first sign of each.
+// restore, so it keeps only the first sign of each, with the earliest undoneAt of all.
 func (ix *logIndex) findRestores() (restores []restore) {
-	signs := append(ix.findFallenEpochs(), ix.findFallenGenerations()...)
-	slices.SortStableFunc(signs, func(a, b restore) int { return cmp.Compare(a.at, b.at) })
+	signs := slices.Concat(lists.Map(counters, ix.findSigns)...)
+	slices.SortStableFunc(signs, compareStartTimes)
 	for _, sign := range signs {
-		if len(restores) == 0 || sign.earlier.FirstTime >= restores[len(restores)-1].at {
+		if last := len(restores) - 1; last < 0 || sign.earlier.FirstTime >= restores[last].at {
 			restores = append(restores, sign)
+		} else {
+			restores[last].undoneAt = min(restores[last].undoneAt, sign.undoneAt)
 		}
 	}
 	return restores
 }
 
+// earlierKnown returns the earlier of two times. It ignores a time that is 0, which means unknown.
+func earlierKnown(a, b Time) Time { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
 // isOfLaterProcess reports whether m comes from a process that started after the last line of the
 // process that wrote the earlier message. That is false for two copies of one log, and for a copy
-// of a cluster that runs beside the original. It is also false if the earlier message is the zero
-// value.
+// of a cluster that runs beside the original.
 //
 // Logs without fingerprints may come from unrelated clusters. So the result is false for processes
 // with different cluster names, and for two servers with the same node id but different names.
@@ -63,9 +159,6 @@ func (ix *logIndex) findRestores() (restores []restore) {
 // have been corrected in only some files of that node. If the log of m mixes the lines of several
 // servers, m must merely come from another process, and more than a second later.
 func (ix *logIndex) isOfLaterProcess(m, earlier message) bool {
-	if earlier.Message == nil {
-		return false
-	}
 	p, q := m.Process, earlier.Process
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	if differ(p.Cluster, q.Cluster) || p.Node.ID == q.Node.ID && differ(p.Name, q.Name) {
@@ -86,66 +179,15 @@ func (m message) isVictory() bool {
 	return m.Number != 0 && (m.Kind == serverlog.BecomingLeader || m.Kind == serverlog.BecameLeader)
 }
 
-// findFallenEpochs returns a sign of a restore for each election in which the leader epoch went
-// back. That is so if a process wins an epoch that an earlier process had already won, or a lower
-// epoch than an earlier process of the same node. A lower epoch than that of another node proves
-// nothing, because the clock of that node may be behind.
-func (ix *logIndex) findFallenEpochs() (signs []restore) {
-	type victory struct {
-		epoch uint64
-		kind  serverlog.Kind // a leader logs the beginning and the end of its takeover
-	}
-	for id, messages := range lists.SortedEntries(ix.byPartition) {
-		lastOfNode := make(map[cluster.NodeID]message)
-		lastOfEpoch := make(map[victory]message)
-		for _, m := range lists.Filter(messages, message.isVictory) {
-			node := m.Process.Node.ID
-			earlier := lastOfEpoch[victory{m.Number, m.Kind}]
-			if own := lastOfNode[node]; node != 0 && ix.isOfLaterProcess(m, own) && own.Number >= m.Number {
-				earlier = own
-			}
-			if ix.isOfLaterProcess(m, earlier) {
-				signs = append(signs,
-					newRestore(earlier, m, "leader epoch", fmt.Sprint("partition ", id), earlier.Number, m.Number))
-			}
-			lastOfNode[node], lastOfEpoch[victory{m.Number, m.Kind}] = m, m
-		}
-	}
-	return signs
-}
-
-// findFallenGenerations returns a restore for each start at which a node's generation is no higher
-// than at its previous start. This detects restores even on releases that do not log their leaders.
-//
-// The generation also falls without a restore: a new server that takes the id of a removed node
-// begins with generation 1, and the log of that first start may be missing. A start therefore
-// counts only if the node has the same name as before, its generation is above 1, and no other node
-// kept running while it was down.
-func (ix *logIndex) findFallenGenerations() (signs []restore) {
-	previous := make(map[cluster.NodeID]message)
-	for _, m := range ix.byKind[serverlog.JoinedCluster] {
-		node, earlier := m.Process.Node, previous[m.Process.Node.ID]
-		previous[node.ID] = m
-		if !ix.isOfLaterProcess(m, earlier) {
-			continue
-		}
-		was, is := uint64(earlier.Process.Node.Generation), uint64(node.Generation)
-		if 1 < is && is <= was && !ix.hasProcessThroughout(earlier.Process.LastTime, m.Process.FirstTime) {
-			signs = append(signs, newRestore(earlier, m, "generation", node.ID.String(), was, is))
-		}
-	}
-	return signs
-}
-
-// hasProcessThroughout reports whether some process ran during the whole given interval, because it
-// logged both before its beginning and after its end.
-func (ix *logIndex) hasProcessThroughout(from, to Time) bool {
+// followsFullStop reports whether no process kept running from the end of the process that wrote
+// the earlier message until the start of the process that wrote m.
+func (ix *logIndex) followsFullStop(m, earlier message) bool {
 	for _, node := range ix.byNode {
-		if p := node.processAt(to); p != nil && p.FirstTime < from {
-			return true
+		if p := node.processAt(m.Process.FirstTime); p != nil && p.FirstTime < earlier.Process.LastTime {
+			return false
 		}
 	}
-	return false
+	return true
 }
 
 // nextRestore returns the time of the first restore after the given time, or endOfTime. The epochs,

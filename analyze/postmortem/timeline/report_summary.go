@@ -28,6 +28,9 @@ type Summary struct {
 	Stages []Stage
 	// Remarks are sentences on what else the input shows.
 	Remarks string
+	// Restore states that the cluster was restored, and what that means. A report prints it last,
+	// so that it stays on the screen. It is empty if the input shows no restore.
+	Restore string
 
 	// course states in sentences what Stages add to the headline, for output without Stages.
 	course string
@@ -50,8 +53,8 @@ func (s *Summary) headline() string {
 }
 
 // Details returns the text that follows the headline in output without Stages: the content of the
-// stages as sentences, followed by Remarks.
-func (s *Summary) Details() string { return wording.JoinNonEmpty(" ", s.course, s.Remarks) }
+// stages as sentences, followed by Remarks and Restore.
+func (s *Summary) Details() string { return wording.JoinNonEmpty(" ", s.course, s.Remarks, s.Restore) }
 
 // summarize returns the summary of t. It describes the worst incident or, if there is none, what
 // the input does and does not prove. caveats is the result of findCaveats.
@@ -71,9 +74,10 @@ func (t *Timeline) summarize(caveats []string) Summary {
 		s = t.summarizeWorst(t.Incidents[0])
 		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
 			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
-		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat), t.describeRewind(),
+		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat),
 			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
 	}
+	s.Restore = t.describeRestores()
 	s.addRemarks(wording.If(t.SharesName, namesakeRemark), t.describeUnloggedRestart())
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
 		s.addRemarks("The input does not show the start of " + wording.Count(count, "incident") +
@@ -113,6 +117,7 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		s.Meanwhile, s.Remarks = t.describeRiskDuring(worst), worst.details
 	case worst.Impact == ImpactOther && worst.HasEnded():
 		t.tellInOrder(&s, &worst.Period, worst, nil, worst.resolution)
+	case worst.details == statediff.RewindCaveat && t.describeRestores() != "": // Summary.Restore warns of that
 	default:
 		s.Remarks = worst.details
 	}
@@ -372,16 +377,45 @@ func (t *Timeline) describeNewest() string {
 	return "The newest capture has no error."
 }
 
-// describeRewind returns the remark on a restore that the input proves, or "" if there is none. It
-// warns of the consequences, and also states the restore if that is not the worst incident.
-func (t *Timeline) describeRewind() string {
-	i := slices.IndexFunc(t.Incidents, func(i *Incident) bool { return i.isRewind })
-	if i < 0 {
+// describeRestores returns Summary.Restore: how often the cluster went back, since when writes may
+// be lost, and each reason why the input may only look like that.
+func (t *Timeline) describeRestores() string {
+	restores := lists.Filter(t.Incidents, func(i *Incident) bool { return i.Impact == ImpactOlderMetadata })
+	if len(restores) == 0 {
 		return ""
 	}
-	isCaveatTold := t.Incidents[0].details == statediff.RewindCaveat // as for a replaced cluster
-	return wording.JoinNonEmpty(" ", wording.If(i > 0, "Also, "+t.Incidents[i].Title+"."),
-		wording.If(!isCaveatTold, statediff.RewindCaveat))
+	var since Time
+	var doubted []string
+	for _, i := range restores {
+		since = earlierKnown(since, i.UndoneAt)
+		if !i.discontinuity.isRewind() {
+			doubted = append(doubted, i.discontinuity.capture)
+		}
+	}
+	return wording.JoinNonEmpty(" ", "The cluster was restored to an earlier state"+
+		wording.If(len(restores) > 1, " "+wording.Count(len(restores), "time"))+
+		wording.If(len(doubted) > 0, ", unless "+cmp.Or(doubted...)+wording.Plural(len(doubted),
+			" is an outdated export", " and others are outdated exports"))+".",
+		"Acknowledged writes may be lost"+wording.If(since != 0, ", at least since "+t.FormatTime(since))+
+			", so keep all disks, backups and snapshots.",
+		t.describeLocalName(), t.describePossibleCopy())
+}
+
+// describeLocalName returns the caveat for CaptureSummary.MayBeLocal, or "".
+func (t *Timeline) describeLocalName() string {
+	return wording.If(t.Captures.MayBeLocal != "", "The name "+t.Captures.MayBeLocal+" has no time zone, and was "+
+		"taken as UTC. If it is in local time, the captures are out of order, and the metadata may not have gone back.")
+}
+
+// describePossibleCopy returns a caveat if the input may mix a cluster with its copy, which has the
+// same fingerprint. Otherwise it returns "".
+func (t *Timeline) describePossibleCopy() string {
+	const caveat = " If one is from a copy of the cluster, the cluster may not have gone back: run timeline on the "
+	if names := t.Captures.MayBeCopy; names != nil {
+		return wording.JoinAnd(names) + " are not named as one series." + caveat + "captures of each separately."
+	}
+	id := t.logged.duplicatedNode
+	return wording.If(id != 0, "Two logs show "+id.String()+" running at the same time."+caveat+"logs of each separately.")
 }
 
 // findCaveats returns the sentences for t.Caveats. There is one for each defect of the server logs
@@ -428,13 +462,8 @@ func (t *Timeline) captureCaveats() (caveats []string) {
 		caveats = append(caveats, "The time in the name "+name+
 			" contradicts the metadata, and may not be in UTC. Names were used only to order the captures.")
 	}
-	if name := t.Captures.MayBeLocal; name != "" {
-		caveats = append(caveats, "The name "+name+" has no time zone, and was taken as UTC. If it is in local time, "+
-			"the captures are out of order, and the metadata may not have gone back.")
-	}
-	if names := t.Captures.MayBeCopy; names != nil {
-		caveats = append(caveats, wording.JoinAnd(names)+" are not named as one series. If one is from a copy of "+
-			"the cluster, the metadata may not have gone back: run timeline on the captures of each separately.")
+	if caveat := t.describeLocalName(); caveat != "" && t.Summary.Restore == "" {
+		caveats = append(caveats, caveat)
 	}
 	if name := t.Captures.ClockConflict; name != "" {
 		caveats = append(caveats, "modified_at in "+name+" lies outside the time since the capture before it, "+

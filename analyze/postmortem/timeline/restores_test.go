@@ -30,6 +30,8 @@ type run struct {
 	lacksStart               bool   // the log lacks the lines of its start
 	isFounding               bool   // the process creates its cluster
 	peer                     int    // a node that the process sees alive, or 0
+	deadPeer                 int    // a node whose generation 4 the process declares dead after 55 seconds, or 0
+	replaysTo, snapshotAt    int    // LSNs of partition 0 that the process logs, unless they are 0
 }
 
 func (r run) log() string {
@@ -50,6 +52,15 @@ func (r run) log() string {
 	}
 	if r.epoch != 0 {
 		log += line(10, fmt.Sprintf("Processor became leader of epoch e%d partition_id=0", r.epoch))
+	}
+	if r.replaysTo != 0 {
+		log += line(11, fmt.Sprintf("Partition 0 started. Replaying 1 record(s) in range: [1..%d] partition_id=0", r.replaysTo))
+	}
+	if r.snapshotAt != 0 {
+		log += line(20, fmt.Sprintf("Got partition snapshot latest_snapshot_lsn=%d partition_id=0", r.snapshotAt))
+	}
+	if r.deadPeer != 0 {
+		log += line(55, fmt.Sprintf("N%d:4 transitioned from Alive to Dead (gossip-age=40)", r.deadPeer))
 	}
 	end := 50 + 60*r.minutes
 	return log + line(end, "Received signal, starting shutdown") + line(end+1, "Restate has gracefully shutdown in 1s")
@@ -73,7 +84,7 @@ func logsOf(t *testing.T, runs ...run) []*serverlog.Log {
 }
 
 func TestNew_Restore_Decisions(t *testing.T) {
-	first := run{node: 1, generation: 4, epoch: 5}
+	first := run{node: 1, generation: 4, epoch: 5, replaysTo: 50, snapshotAt: 100}
 	for _, test := range []struct {
 		name  string
 		later []run
@@ -94,6 +105,16 @@ func TestNew_Restore_Decisions(t *testing.T) {
 			[]run{{minute: 1, node: 1, generation: 2, epoch: 5, name: "other", file: "other"}}, ""},
 		{"the generation falls while a peer keeps running",
 			[]run{{node: 2, generation: 1, minutes: 2}, {minute: 1, node: 1, generation: 2}}, ""},
+		{"the log ends before the snapshot", []run{{minute: 1, node: 1, generation: 5, replaysTo: 99}}, "1"},
+		{"the log ends at the snapshot", []run{{minute: 1, node: 1, generation: 5, replaysTo: 100}}, ""},
+		{"the log ends before an earlier replay",
+			[]run{{minute: 1, node: 1, generation: 5, replaysTo: 200}, {minute: 2, node: 1, generation: 6, replaysTo: 150}}, "2"},
+		{"another repository has an older snapshot", []run{{minute: 1, node: 1, generation: 5, snapshotAt: 60}}, ""},
+		{"a node whose clock is ahead replays a shorter log", []run{{minute: 1, node: 2, generation: 2, replaysTo: 60}}, ""},
+		{"the log gets shorter while a peer keeps running",
+			[]run{{node: 2, generation: 1, minutes: 2, deadPeer: 1}, {minute: 1, node: 1, generation: 5, replaysTo: 60}}, ""},
+		{"the log gets shorter, and only its clock makes a peer seem to keep running",
+			[]run{{node: 2, generation: 1, minutes: 2}, {minute: 1, node: 1, generation: 5, replaysTo: 60}}, "1"},
 		{"a node starts long after the restore", []run{
 			{node: 2, generation: 3}, {minute: 1, node: 1, generation: 4, epoch: 5}, {minute: 9, node: 2, generation: 3},
 		}, "1"},
@@ -108,6 +129,29 @@ func TestNew_Restore_Decisions(t *testing.T) {
 			tl := timeline.New(logsOf(t, append([]run{first}, test.later...)...))
 			if got := eventsOf(tl, "older-metadata", minutes); got != test.want {
 				t.Errorf("the restores are at the minutes %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestNew_RestoreMayBeACopy_Decisions(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		more []run
+		want bool
+	}{
+		{"the node never ran twice at once", nil, false},
+		{"another node runs at the same time", []run{{minute: 1, node: 2, generation: 2}}, false},
+		{"the original runs beside the copy", []run{{minute: 2, node: 1, generation: 5}}, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			runs := []run{{node: 1, generation: 4}, {minute: 1, node: 1, generation: 4, minutes: 3, file: "drill/n1"}}
+			closing := timeline.New(logsOf(t, append(runs, test.more...)...)).Summary.Restore
+			if closing == "" {
+				t.Fatal("the timeline reports no restore")
+			}
+			if got := strings.Contains(closing, "from a copy"); got != test.want {
+				t.Errorf("%q mentions a copy: %t, want %t", closing, got, test.want)
 			}
 		})
 	}

@@ -34,6 +34,10 @@ var discontinuities = map[string]timeline.Impact{
 	"history/restores/empty-volume.tar.zst/logs": timeline.ImpactOtherCluster,
 	"history/restores/empty-volumes.tar.zst":     timeline.ImpactOtherCluster,
 
+	"history/restores/recent-logs.tar.zst/restored":                         timeline.ImpactOlderMetadata,
+	"history/restores/one-volume.tar.zst/restored-with-snapshots":           timeline.ImpactOlderMetadata,
+	"history/restores/volume-snapshot.tar.zst/restored-with-snapshots/logs": timeline.ImpactOlderMetadata,
+
 	// The scenario replaces its cluster.
 	"recordings/foreign-snapshots.tar.zst/01.tar/capture/logs": timeline.ImpactOtherCluster,
 	"recordings/foreign-snapshots.tar.zst/02.tar/capture/logs": timeline.ImpactOtherCluster,

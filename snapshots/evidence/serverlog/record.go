@@ -172,6 +172,8 @@ func (r record) decodeDetails(pattern *messagePattern, message *Message) bool {
 		if r.valueAfter(pattern.duration) != "" {
 			message.Kind = ProcessorCaughtUp
 		}
+		_, end, _ := strings.Cut(cutAtAny(r.valueAfter("in range: ["), "]"), "..")
+		message.Number = parseLeadingNumber(end)
 	case AppendWaveFailed:
 		message.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
 	case SegmentSealed:

@@ -12,7 +12,7 @@
   exit: [0]
   json:
     'incidents.#.impact': [older-metadata]
-  says: ['OLDER METADATA: logs 1-3 were rewound', 'writes may be lost']
+  says: ['OLDER METADATA: the cluster went back', 'logs 1-3 were rewound', 'writes may be lost']
   never: ['rewound: segments']
 
 # A restart alone rewinds nothing.

@@ -1002,7 +1002,7 @@
 - run: timeline omissions.tar.zst/copy
   exit: [0]
   json:
-    'captures.may_be_copy': [drill-20270104T045653Z, prod-20270104T045655Z]
+    'captures.may_be_copy': [prod-20270104T045627Z, drill-20270104T045637Z]
   says: ['from a copy of the cluster']
 
 - run: >-
@@ -1183,3 +1183,103 @@
   exit: [0]
   json: {incidents: null}
   says: ['12:05:43 to 12:05:48 logs 6-8, 13, 18-19, 21 continued', '\(N3\) restarted', '12:05:48 to 12:05:53 logs 11-12, 14 continued']
+
+# Restate 1.8.1, three nodes. Their volumes were copied at 20:09:19 while they ran. They were killed at 20:09:34, and started on the
+# copies. That lost 240 of 324 acknowledged writes. One capture precedes the backup, two follow it, and two follow the restore.
+- run: timeline restores/volume-snapshot.tar.zst/restored/full
+  exit: [0]
+  json:
+    'incidents.#.impact': [older-metadata]
+    incidents.0.undone_at: '2027-01-04T20:09:22.744Z'
+  says: ['logs 0-3 were rewound', 'was restored to an earlier state\. Acknowledged writes may be lost, at least since 20:09:2\d, so keep all disks, backups and snapshots\.\s*\z']
+- run: diff restores/volume-snapshot.tar.zst/restored/full/live-20270104T200930Z restores/volume-snapshot.tar.zst/restored/full/live-20270104T200946Z
+  exit: [1]
+  json: {'events.#(fact=="history").entities.#': 4}
+  says: ['as after a restore', 'writes may be lost']
+  never: ['routine']
+
+# By the last capture, the logs are longer than before the restore.
+- run: diff restores/volume-snapshot.tar.zst/restored/full/live-20270104T200930Z restores/volume-snapshot.tar.zst/restored/full/live-20270104T201000Z
+  exit: [1]
+  json: {'events.#(fact=="history").entities.#': 4}
+
+# The restore undid nothing that the capture before the backup shows.
+- run: diff restores/volume-snapshot.tar.zst/restored/full/live-20270104T200914Z restores/volume-snapshot.tar.zst/restored/full/live-20270104T200946Z
+  exit: [0]
+
+# The table has the restore, so the list of events omits it. JSON keeps the event.
+- run: timeline --all restores/volume-snapshot.tar.zst/restored
+  exit: [0]
+  json: {'metadata_changes.#(kind=="older-metadata")#.kind': [older-metadata]}
+  never: ['(?s)went back.*went back.*went back']
+
+# The same with a backup at 20:16:23, partition snapshots at 20:16:30, and the restore at 20:16:38.
+- run: timeline restores/volume-snapshot.tar.zst/restored-with-snapshots/logs
+  exit: [0]
+  json: {'incidents.#.impact': [older-metadata, outage]}
+  says: ['at least since 20:16:30']
+- run: timeline restores/volume-snapshot.tar.zst/restored-with-snapshots
+  exit: [0]
+  json: {'incidents.#.impact': [older-metadata, outage]}
+  says: ['at least since 20:16:(2[4-9]|30)']
+
+# All three nodes were killed, and N2 lost its partition stores. Later N1 crashed, which moved a leader. The captures went through
+# different nodes. No write was lost.
+- run: timeline restores/volume-snapshot.tar.zst/crashed
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+
+# Restate 1.7.12, one node. Its volume was copied at 18:04:44 while it ran, and restored after a kill at 18:05:31. That lost 241 of
+# 403 acknowledged writes. Exports lie between the two full captures.
+- run: timeline restores/one-volume.tar.zst/restored/full
+  exit: [0]
+  says: ['was restored', 'at least since 18:05:2']
+- run: timeline restores/one-volume.tar.zst/restored
+  exit: [0]
+  json: {'incidents.#(impact=="older-metadata")#.ending': [resolved]}
+  says: ['was restored', 'at least since 18:05:2']
+- run: diff restores/one-volume.tar.zst/restored/full/prod-20270104T180519Z restores/one-volume.tar.zst/restored/full/prod-20270104T180537Z
+  exit: [1]
+  says: ['as after a restore']
+  never: ['routine']
+
+# Restate 1.8.1, one node. It was killed, and rebuilt its partition store without a loss.
+- run: timeline restores/one-volume.tar.zst/crashed
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+- run: diff restores/one-volume.tar.zst/crashed/full/prod-20270104T181353Z restores/one-volume.tar.zst/crashed/full/prod-20270104T181402Z
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+- run: timeline restores/one-volume.tar.zst/crashed-with-snapshots
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+
+# Its volume was copied at 17:57:36, it took snapshots at 17:57:52, and was restored at 17:57:57. That lost 112 of 214 writes.
+- run: timeline restores/one-volume.tar.zst/restored-with-snapshots
+  exit: [0]
+  says: ['LSN 63 of partition \d follows LSN 183', 'at least since 17:57:52']
+
+# Restate 1.8.1, three nodes, restored at 17:56:45. The logs begin after the last election before that.
+- run: timeline restores/recent-logs.tar.zst/restored
+  exit: [0]
+  says: ['generation 3 of N1 occurs twice', 'at least since 17:56:4[34]']
+- run: timeline restores/recent-logs.tar.zst/restarted
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+
+# Restate 1.7.12, one node. It was stopped for a backup, started and exported, and then started on the backup and exported again.
+- run: timeline restores/same-version.tar.zst/restored
+  exit: [0]
+  says: ['version 5 of nodes_config was written twice', 'at least since 18:14:12']
+- run: diff restores/same-version.tar.zst/restored/prod-20270104T181412Z restores/same-version.tar.zst/restored/prod-20270104T181417Z
+  exit: [1]
+  says: ['version 5 of nodes_config was written twice', 'writes may be lost']
+
+# Three members stamp a version with their own clocks. modified_at was moved by hand: by 5 ms, and then by 4 minutes.
+- run: timeline restores/same-version.tar.zst/another-member
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+- run: diff restores/same-version.tar.zst/another-member/prod-20270104T180105Z restores/same-version.tar.zst/another-member/prod-20270104T180205Z
+  edit: [{files: nodes_config.json, replace: '"modified_at": 663079', with: '"modified_at": 663080'}]
+  exit: [0]
+  never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
