@@ -186,6 +186,9 @@ const (
 	// ClaimsUnknown means that the capture does not show whether data is safe, or which failures
 	// the cluster tolerates.
 	ClaimsUnknown Kind = "claims-unknown"
+	// NodesUnconnected means that the capture got no connection to Nodes, although they are
+	// running. It is unknown whether they accept the new connections that a failover needs.
+	NodesUnconnected Kind = "nodes-unconnected"
 	// RequestsFailed means that Requests of the capture have to be repeated.
 	RequestsFailed Kind = "requests-failed"
 	// ExternalStoreAssumed is described at evidence.MetadataStore.IsAssumed. No gate passes with
@@ -417,6 +420,8 @@ var redundancyKinds = []kindTraits{
 
 var scopeKinds = []kindTraits{
 	{kind: ClaimsUnknown, topic: lint.TopicScope, sentence: sayClaimsUnknown},
+	{kind: NodesUnconnected, topic: lint.TopicScope, sentence: say("The capture got no connection to {nodes}, " +
+		"so a failover, which needs new connections, may fail.")},
 	{kind: RequestsFailed, topic: lint.TopicScope, title: "The capture is incomplete, because a request failed."},
 	{kind: NodesChangePending, topic: lint.TopicScope, sentence: say(
 		"The running nodes have not adopted the latest change of {nodes} yet. Capture again in a minute.")},

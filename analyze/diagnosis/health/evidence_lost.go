@@ -264,8 +264,21 @@ func nodesWithoutRoute(facts *sim.ClusterEvidence) []cluster.NodeID {
 
 // routesHideLinks reports whether the capturing machine lacks a route to two or more nodes, so that
 // neither end of the link between them could be asked about it. If only one node lacks a route, its
-// peers report on all its links.
+// peers report on its open connections, but not on new ones: see unconnectedNodes.
 func routesHideLinks(facts *sim.ClusterEvidence) bool { return len(nodesWithoutRoute(facts)) > 1 }
+
+// unconnectedNodes returns, in ascending order, the running nodes to which the capture got no
+// connection. Their peers may reach them only over connections that are already open, whereas a
+// failover needs new ones. Measured with Restate 1.8.1 behind a firewall that dropped new
+// connections to one node: the cluster served, and the clean stop of another node stalled
+// partitions.
+//
+// The result is nil for a cluster of one node, which has no failover.
+func (st *Status) unconnectedNodes() []cluster.NodeID {
+	return st.evidence.NodesWhere(func(n *sim.Node) bool {
+		return n.UnreachableFromClient && n.Running == sim.Yes && len(st.evidence.NodeStates) > 1
+	})
+}
 
 // unaskedServers returns a failed request for the states of the metadata servers if routesHideLinks
 // is true, and a voter is among the nodes without a route. Otherwise it returns nil. The capture

@@ -203,6 +203,7 @@ const (
 	GroundUnchecked           Ground = "unchecked"
 	GroundAbsentNode          Ground = "absent-node"
 	GroundCannotRestart       Ground = "cannot-restart"
+	GroundUnconnectedNodes    Ground = "unconnected-nodes" // NodesUnconnected
 )
 
 // A proposedStop bundles all that the rows of stopCriteria need to judge a stop: the status of the
@@ -277,8 +278,11 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
 	// CannotRestart tells the operator that a permanent stop is safe, so this row must come after
-	// every row that answers Undecided.
+	// every row that answers Undecided. The next row is an exception, because it may only mean that
+	// the capturing machine lacks a route. A report must then not call the permanent stop safe.
 	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
+	{GroundUnconnectedNodes, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return s.Has(NodesUnconnected) }, causedBy(NodesUnconnected)},
 
 	// The last two rows never decide the answer: whenever they give a reason, an earlier row has
 	// already shown that waiting cannot lead to Yes. They complete the list of reasons for

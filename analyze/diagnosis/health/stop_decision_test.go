@@ -52,6 +52,11 @@ func TestDecide_Decisions(t *testing.T) {
 		{"restart forbidden", forbidden, No, RestartForbidden},
 		{"restart forbidden, request lost", both(forbidden, requestLost), No, RestartForbidden},
 
+		{"no connection to a node", has(NodesUnconnected), Undecided, UnknownAvailability},
+		{"no connection to a node, critical", both(has(NodesUnconnected), critical), No, TooLittleRedundancy},
+		{"no connection to a node, data at risk", both(has(NodesUnconnected), atRisk), No, DataAtRisk},
+		{"no connection to a node, unstartable", both(has(NodesUnconnected), unstartable), No, CannotRestart},
+
 		{"restart forbidden, data at risk", both(forbidden, atRisk), No, RestartForbidden},
 		{"unstated prohibition", unstated, No, RestartForbidden},
 		{"unstated prohibition, node starting", both(unstated, starting), Wait, Recovering},

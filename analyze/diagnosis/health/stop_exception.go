@@ -78,6 +78,8 @@ type waiver struct {
 // not in the map always prevents the restart.
 var waivers = map[Ground]waiver{
 	GroundDataAtRisk: {all: true},
+	// The capturing machine may only lack a route, which must not hold up a repair.
+	GroundUnconnectedNodes: {all: true},
 
 	GroundDowntime:         {all: true, outage: sim.Yes},
 	GroundPossibleDowntime: {all: true, outage: sim.Unknown},

@@ -241,6 +241,7 @@ func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []actions.S
 		mayNeedRestart := step.Action == actions.CreateMissingSnapshots && steps[i].MayNeedUngatedRestarts
 		switch {
 		case !step.SharesPathWith(steps[i]), entry.isFallback:
+		case step.Action == actions.CaptureOnNode: // health.Status.ExceptionFor decides which evidence a restart needs
 		case entry.leavesNoTrace(), mayNeedRestart:
 			unverifiable = append(unverifiable, step)
 		default:

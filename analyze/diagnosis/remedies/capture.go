@@ -189,6 +189,15 @@ func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	return list
 }
 
+// captureOnNode returns the action for running nodes to which the capture got no connection. There
+// is none unless the cluster is available, so that a new capture never delays a repair.
+func (t *triage) captureOnNode(*health.Condition) actions.List {
+	if t.status.Service != health.ServiceAvailable {
+		return nil
+	}
+	return actions.Of(actions.CaptureOnNode)
+}
+
 // reachNodes returns a single action for all requests that the capturing machine could not deliver.
 // It chooses the action by the failure of first, which is one of these requests.
 func (t *triage) reachNodes(first health.LostEvidence) actions.Action {

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -18,6 +19,10 @@ func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status
 	capture := status.Evidence().Capture
 	for _, lost := range status.LostEvidenceFor(health.ClaimRemovable) {
 		undecided.Add("live state", lost.Describe()+". To repeat the request, run: "+lost.Command)
+	}
+	if status.Has(health.NodesUnconnected) {
+		undecided.Add("live state", "the capture got no connection to "+
+			wording.JoinAnd(status.NodesWith(health.NodesUnconnected))+", and a failover needs new connections")
 	}
 	if status.Inconclusive && !status.LacksEvidence(health.ClaimRemovable) {
 		undecided.Add("live state", "the capture does not show whether the cluster is available")

@@ -147,11 +147,11 @@
   says: ['^UNKNOWN']
 - run: whatif --without N2 behind-a-balancer.tar.gz
   exit: [3]
-# The capturing machine reaches all nodes but N1, whose peers show enough about it. The cluster
-# survived the loss of N2.
+# The capturing machine reaches all nodes but N1. The cluster survived the loss of N2, but a capture
+# looks the same if N1 takes no new connections from its peers either.
 - run: check ../health/network/operator-cut-off-from-n1.txtar
   exit: [0]
-  json: {captures.0.health.service: available, captures.0.health.fault_tolerance: any-one-node}
+  json: {captures.0.health.service: available, captures.0.health.fault_tolerance: unknown}
 # It reaches only N1, so it sees no link between the other running nodes. N3 was killed.
 - run: check ../health/network/operator-reaches-one-node-n3-dead.txtar
   exit: [0]

@@ -143,6 +143,18 @@
     exception: configure-snapshots
   says: ['\ANO', 'restart without this gate', 'destination and the other worker.snapshots settings']
   never: ['(?i)\bsteps? \d']
+# The exception stays if the capture gets no connection to N3.
+- run: whatif --without N2 resumed-round.tar.gz
+  edit:
+    - files: capture.json
+      replace: '"exit": 0, "through": "N3"'
+      with: '"exit": 1, "through": "N3", "error": "Error: The service is currently unavailable: tcp connect error: deadline has elapsed"'
+    - {files: metadata-servers.txt, replace: ' N3 +Member.*\n', with: ''}
+    - {files: seen-by-N3.json, replace: '(?s).+', with: ''}
+  exit: [1]
+  json:
+    exception: configure-snapshots
+    'before.conditions.#(kind=="nodes-unconnected").nodes': [N3]
 - run: check resumed-round.tar.gz
   exit: [1]
   says: ['(?s)Take NEW-CAPTURE in the same way as before \(through http://127.0.0.11:5122/.*whatif --without NODE NEW-CAPTURE']

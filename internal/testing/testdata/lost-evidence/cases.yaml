@@ -97,3 +97,28 @@
   exit: [3]
 - run: check one-query-unanswered/capture.tar.gz
   exit: [3]
+
+# Restate 1.8.1. A firewall on N3 dropped new connections to port 5122, and kept the open ones. After a clean stop of N1, the metadata
+# store and one partition stalled for the whole minute that was observed.
+- run: check node-takes-no-new-connections.tar.gz
+  exit: [0]
+  json:
+    captures.0.health.service: available
+    captures.0.health.fault_tolerance: unknown
+  says: ['no connection to N3', 'firewall']
+- run: check --require-fault-tolerance node-takes-no-new-connections.tar.gz
+  exit: [3]
+- run: whatif --without N1 node-takes-no-new-connections.tar.gz
+  exit: [3]
+  says: ['\AUNKNOWN', 'no connection to N3']
+- run: whatif --without N2 node-takes-no-new-connections.tar.gz
+  exit: [3]
+  says: ['\AUNKNOWN', 'no connection to N3']
+- run: whatif --without N3 node-takes-no-new-connections.tar.gz
+  exit: [3]
+  says: ['\AUNKNOWN', 'no connection to N3']
+- run: upgrade --to 1.8.2 node-takes-no-new-connections.tar.gz
+  exit: [3]
+  says: ['\AUNKNOWN', 'no connection to N3']
+- run: whatif --without N1,N2 node-takes-no-new-connections.tar.gz
+  exit: [1]
