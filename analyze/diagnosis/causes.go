@@ -129,7 +129,8 @@ func linkKeys(scenarios sim.Scenarios, finding *lint.Finding, link lint.Link) []
 	case lint.RejectedWrite:
 		log := logOf(capture.Snapshot, &finding.Subject)
 		isRejected := log != nil && capture.RejectedWrite(*log) != nil
-		if isRejected || finding.Subject.Document == string(documents.BifrostConfig) {
+		isRefusal := finding.Subject.Document == string(documents.NodesConfig) && capture.RefusedWrite() != nil
+		if isRejected || isRefusal || finding.Subject.Document == string(documents.BifrostConfig) {
 			return []any{lint.RejectedWrite}
 		}
 	case lint.SameLog:

@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -127,6 +128,10 @@ func (d *stateDecider) decideMetadata() Metadata {
 	})
 	if votesLost && d.status.hasAssumedFailures && store.Members > 0 && store.State != Unavailable {
 		return Metadata{State: Unknown}
+	}
+	refusesWrites := d.status.HasStoreDefect(integrity.StoreReadOnly) || d.status.HasStoreDefect(integrity.StoreFull)
+	if refusesWrites && store.State != Unavailable {
+		store.State = ReadOnly
 	}
 	return store
 }

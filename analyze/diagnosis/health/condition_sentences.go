@@ -333,6 +333,7 @@ var sayKindOfDefect = sayByCause(map[Cause]message.Template{
 	Cause(integrity.StoreForeign): "The metadata store belongs to another cluster than the running nodes, " +
 		"unless files of this capture were replaced.",
 	Cause(integrity.StoreFull):             "etcd is full and rejects all writes (alarm NOSPACE).",
+	Cause(integrity.StoreReadOnly):         "The metadata store answers reads, but refuses writes.",
 	Cause(integrity.StoreRejectsWrite):     "The metadata store rejects the {document} as too large.",
 	Cause(integrity.StoreLostEncoding):     "Objects in the metadata bucket have lost their Content-Encoding header.",
 	Cause(integrity.StoreLacksDocument):    "The {document} is missing from the metadata store.",

@@ -151,7 +151,7 @@ func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found b
 	switch {
 	case reached >= 0:
 		defect.Limit = limits[reached]
-	case rejected == nil || rejected.Reason == serverlog.ReasonStoreFull:
+	case rejected == nil || rejected.Reason != serverlog.ReasonAboveMessageLimit && rejected.Reason != serverlog.ReasonWriteTooLarge:
 		return StoreDefect{}, false
 	case rejected.Reason == serverlog.ReasonAboveMessageLimit:
 		showsRoom := document != nil && document.Complete && !messageLimit.IsAssumed

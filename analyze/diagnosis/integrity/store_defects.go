@@ -45,6 +45,9 @@ const (
 	// to a server log. Partitions then get no new leaders, because that takes a write of this
 	// document.
 	StoreRejectsWrite StoreDefectKind = "rejects-write"
+	// StoreReadOnly means that an external store answers reads and refuses writes, according to a
+	// server log. As for StoreFull, the defect's document is the nodes configuration.
+	StoreReadOnly StoreDefectKind = "read-only"
 	// StoreLostEncoding means that a document's object in a bucket has lost its Content-Encoding
 	// header, without which Restate decodes it in the wrong format.
 	StoreLostEncoding StoreDefectKind = "lost-encoding"
@@ -68,6 +71,8 @@ type StoreDefect struct {
 	Key string `json:"-"`
 	// Limit is the size limit that the document has reached. It is set for StoreRejectsWrite only.
 	Limit SizeLimit `json:"-"`
+	// Reason is the logged reason of the refusal. It is set for StoreReadOnly only.
+	Reason serverlog.Reason `json:"-"`
 	// Pos is the position of the stored document or, if it was not captured, of the best evidence.
 	// UsedPos is the row in which a node contradicts the store, or zero.
 	Pos     text.Position `json:"-"`
@@ -135,6 +140,9 @@ func findDocumentDefect(
 		defect = leads[provenLead].StoreDefect
 	case isRequired && capture.IsUndecodable(kind):
 		defect.Kind = StoreDocumentUndecodable
+	case kind == documents.NodesConfig && capture.RefusedWrite() != nil:
+		refused := capture.RefusedWrite()
+		defect.Kind, defect.Reason, defect.Pos = StoreReadOnly, refused.Reason, refused.Source.Pos(refused.Offset, "")
 	default:
 		return StoreDefect{}, false
 	}

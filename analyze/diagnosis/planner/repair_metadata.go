@@ -34,10 +34,12 @@ func varyMakeRoom(entry *definition, model *model, args *message.Args) message.M
 
 // segmentsHaveRoom requires that the log metadata is far enough below its size limit for new
 // segments of Args.Logs. Otherwise a seal stops a log that was working. No step establishes this,
-// because only a new capture shows whether earlier steps have made room.
+// because only a new capture shows whether earlier steps have made room. A store that only
+// refuses writes takes new segments again after AllowMetadataWrites.
 var segmentsHaveRoom = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
-		return yesIf(!model.status.RejectsNewSegment(args.Logs...))
+		return yesIf(!model.status.RejectsNewSegment(args.Logs...) ||
+			len(model.status.StoreDefects) == 1 && model.hasDone(actions.AllowMetadataWrites))
 	},
 	refusal: says("No log may be reconfigured until the log metadata has room for new segments."),
 	mayPass: true,

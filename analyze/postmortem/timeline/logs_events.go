@@ -231,13 +231,11 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 	serverlog.NoSpareLogServer: {
 		kindNoSpareLogServer, "log", "has no spare log server", "have no spare log server",
 	},
-	serverlog.AppendWaveFailed: {"append-failed", "log", "not writable: too few log servers respond", ""},
-	serverlog.LeaderElectionFailed: {
-		"leader-election-failed", "partition", "cannot elect a leader: the metadata store is unresponsive", "",
-	},
-	serverlog.PeerClockAhead:   {"clock-skew", "", "had a clock ahead of its peers", ""},
-	serverlog.PeerDiskReplaced: {kindDiskLost, "", "restarted with an empty disk", ""},
-	serverlog.LogStoreDisabled: {kindWritesRejected, "", "rejects writes until it is restarted", ""},
+	serverlog.AppendWaveFailed:     {"append-failed", "log", "not writable: too few log servers respond", ""},
+	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition", "cannot elect a leader", ""},
+	serverlog.PeerClockAhead:       {"clock-skew", "", "had a clock ahead of its peers", ""},
+	serverlog.PeerDiskReplaced:     {kindDiskLost, "", "restarted with an empty disk", ""},
+	serverlog.LogStoreDisabled:     {kindWritesRejected, "", "rejects writes until it is restarted", ""},
 	serverlog.SchedulerDisabled: {
 		"scheduler-disabled", "", "runs no invocations: worker.disable-scheduler is set", "",
 	},
@@ -356,9 +354,10 @@ func (cv *clusterView) trackEpisodeMessage(entry message, snapshotLSNs, nextSegm
 	case serverlog.FatalError:
 		id := entry.Process.Node.ID
 		return id == 0 || entry.Process.IsBlocked && !cv.node(id).hasFailedStartAt(entry.Time)
-	// with identified logs, these are reported as partition outages
+	// With identified logs, these are reported as partition outages. A rejected write is their
+	// cause.
 	case serverlog.AppendWaveFailed, serverlog.LeaderElectionFailed:
-		return entry.Time <= cv.logs.unidentified.until || cv.lateLogsSince == endOfTime
+		return entry.Time <= cv.logs.unidentified.until || cv.lateLogsSince == endOfTime || entry.Reason.IsRejectedWrite()
 	}
 	return eventTemplates[entry.Kind].kind != ""
 }

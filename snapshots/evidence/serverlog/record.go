@@ -211,8 +211,12 @@ func (r record) decodeCause(message *Message) {
 		}
 	case Panicked:
 		message.Subject = r.invocationID()
-	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
+	case ShuttingDown, LogStoreDisabled:
 		message.Reason = lookupReason(string(r))
+	case LeaderElectionFailed:
+		message.Reason = cmp.Or(lookupWriteReason(string(r)), ReasonWriteFailed)
+	case ReconfigurationFailed:
+		message.Reason = lookupWriteReason(string(r))
 		if message.Reason == ReasonLostRace {
 			message.Kind = LogReconfigured
 		}

@@ -156,3 +156,67 @@
 - run: check --all etcd-bumped-revision.db.gz
   exit: [0]
   says: ['one more node, such as N2']
+
+# Restate 1.8.1. The bucket answered each write with 403, and went on answering reads. N2 was stopped cleanly, and started again.
+# No partition had a leader until writes were allowed again, 10 s before the last capture.
+- run: check bucket-denies-writes/node-starting.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.metadata.state: read-only
+    'captures.0.health.store_defects.#.kind': [read-only]
+    captures.0.plan.0.action: allow-metadata-writes
+  says: ['metadata store refuses writes', 'is denied', 'Do not restart any node']
+  never: ['Cause: Unknown', 'restart N2', 'metadata available']
+- run: check bucket-denies-writes/node-stopped.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.metadata.state: read-only
+    'captures.0.health.store_defects.#.kind': [read-only]
+    captures.0.plan.0.action: allow-metadata-writes
+  says: ['metadata store refuses writes', 'Do not restart any node']
+  never: ['NO FULL REPAIR']
+- run: check bucket-denies-writes/recovered.tar.gz
+  exit: [0]
+  json: {captures.0.health.metadata.state: available}
+  never: ['refuses writes', 'Do not restart any node']
+- run: timeline bucket-denies-writes/node-starting.tar.gz
+  exit: [0]
+  says: ['cannot elect a leader: access to the metadata store is denied']
+  never: ['unresponsive']
+
+# An error that states no refusal counts too, because the same node can read from the store.
+- run: check bucket-denies-writes/node-starting.tar.gz
+  edit: [{files: 'srv_*.log', replace: 'Network The operation lacked.*', with: 'service error'}]
+  exit: [1]
+  json:
+    captures.0.health.metadata.state: read-only
+    'captures.0.health.store_defects.#.kind': [read-only]
+    captures.0.plan.0.action: allow-metadata-writes
+
+# It does not count if those reads failed.
+- run: check bucket-denies-writes/node-starting.tar.gz
+  edit:
+    - {files: 'srv_*.log', replace: 'Network The operation lacked.*', with: 'service error'}
+    - {files: capture.json, replace: '(--key nodes_config", [^}]*"exit": )0(, "through")', with: '${1}1${2}'}
+  exit: [1]
+  never: ['refuses writes']
+
+# The errors ended before the capture began.
+- run: check bucket-denies-writes/node-starting.tar.gz
+  edit: [{files: capture.json, replace: '"captured_at": "[^"]*"', with: '"captured_at": "2027-01-04T18:17:25Z"'}]
+  exit: [1]
+  never: ['refuses writes']
+
+# The same with a bucket that answered each write with 503 SlowDown. Each partition logged that about every 12 s. All partitions
+# served 15 s after the throttling ended, while N2 stayed down.
+- run: check bucket-throttles-writes/node-stopped.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.metadata.state: read-only
+    'captures.0.health.store_defects.#.kind': [read-only]
+    captures.0.plan.0.action: allow-metadata-writes
+  says: ['throttles requests', 'Do not restart any node']
+- run: check bucket-throttles-writes/recovered.tar.gz
+  exit: [0]
+  json: {captures.0.health.metadata.state: available}
+  never: ['refuses writes', 'Do not restart any node']
