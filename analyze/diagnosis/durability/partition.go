@@ -77,6 +77,9 @@ type Hole struct {
 	// PossibleHolders are up to maxPossibleHolders workers whose stores the capture does not show,
 	// such as former replicas. It is nil if Covered is Yes.
 	PossibleHolders []cluster.NodeID
+	// MayBeInUnseenRepository is true if no replica has the records, but a snapshot in a repository
+	// that was not captured may have them.
+	MayBeInUnseenRepository bool
 
 	lost bool // no snapshot and no replica can have the records
 }
@@ -183,7 +186,8 @@ func (s *Sources) newHole(records Range, cause holeCause) *Hole {
 	if hole.Covered != Yes {
 		hole.PossibleHolders = s.possibleHolders(hole, cause)
 		isInNoReplica := len(s.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0
-		hole.lost = isInNoReplica && !s.anySnapshotMayCover(records.Last)
+		hole.MayBeInUnseenRepository = isInNoReplica && s.mayHaveUnseenSnapshot()
+		hole.lost = isInNoReplica && !s.anySnapshotMayCover(records.Last) && !hole.MayBeInUnseenRepository
 	}
 	return hole
 }

@@ -174,6 +174,15 @@ func (s *Sources) anySnapshotMayCover(lsn cluster.LSN) bool {
 	return s.SnapshotLSN >= lsn || s.snapshotCovers(lsn) != No
 }
 
+// mayHaveUnseenSnapshot reports whether a snapshot may exist of which no replica knows. A replica
+// that has lost its store has no durable LSN, whatever snapshots it created before, and it finds
+// none of them if its destination is misspelt. Only the captured repository can rule that out.
+func (s *Sources) mayHaveUnseenSnapshot() bool {
+	hasNoStore := func(replica evidence.ProcessorStatus) bool { return replica.DurableLSN == cluster.InvalidLSN }
+	isSeen := s.model.capture.Repository.Get(s.ID) != nil || s.isAbsentFromRepository()
+	return s.model.Destinations != NoDestination && !isSeen && slices.ContainsFunc(s.processors, hasNoStore)
+}
+
 // snapshotCovers reports whether the newest snapshot is usable and includes lsn, regardless of
 // which workers can read it.
 func (s *Sources) snapshotCovers(lsn cluster.LSN) Tristate {

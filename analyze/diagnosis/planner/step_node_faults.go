@@ -246,8 +246,13 @@ func (m *model) quoteUnhandledExits(kind actions.Kind) message.Message {
 	return advice
 }
 
-// quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It
-// prefers the errors on Args.Nodes.
+// repositoryHint ends the advice for a replica that does not start, with or without a logged error.
+// Restate 1.8.1 logs the same words for a misspelt destination as for a missing snapshot.
+const repositoryHint = "the snapshot repository (worker.snapshots.destination). " +
+	"A corrected destination takes effect only at a restart."
+
+// quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start, and
+// adds repositoryHint. It prefers the errors on Args.Nodes.
 func quoteReplicaErrors(_ *definition, model *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, partition := range args.Partitions {
@@ -255,7 +260,7 @@ func quoteReplicaErrors(_ *definition, model *model, args *message.Args) message
 		onAnyNode := model.capture().ProcessorError(partition, 0)
 		errs = append(errs, cmp.Or(onNode, onAnyNode))
 	}
-	return quoteServerLogs(model.capture(), errs)
+	return quoteServerLogs(model.capture(), errs).Append(message.New("Also check that the workers can read " + repositoryHint))
 }
 
 // quoteServerLogs returns sentences that quote the first distinct errors of errs, which may be nil.

@@ -52,3 +52,20 @@
   json:
     'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document]
     'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2]
+
+# Restate 1.8.1, one node. It took a snapshot, trimmed its log, lost its partition store, and started with a misspelt container.
+# Nothing was lost: the partition came back after a restart with the right name.
+- run: check misspelt-destination-after-a-lost-store/with-log.tar.gz
+  exit: [1]
+  json: {captures.0.health.service: outage, captures.0.health.data: at-risk}
+  says: ['snapshots\.destination', 'snapshot with the missing records may exist', '--snapshots BUCKET', 'Keep all disks and snapshots']
+  never: ['DATA LOST', 'records lost']
+- run: check misspelt-destination-after-a-lost-store/without-log.tar.gz
+  exit: [1]
+  json: {captures.0.health.service: outage, captures.0.health.data: at-risk}
+  says: ['snapshots\.destination', 'snapshot with the missing records may exist', '--snapshots BUCKET', 'Keep all disks and snapshots']
+  never: ['DATA LOST', 'records lost']
+- run: check misspelt-destination-after-a-lost-store/with-repository.tar.gz
+  exit: [1]
+  says: ['OUTAGE', 'snapshots\.destination']
+  never: ['DATA LOST', 'may exist']
