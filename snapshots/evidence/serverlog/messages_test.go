@@ -122,6 +122,9 @@ func TestRead_MasksReasonOfFatalError(t *testing.T) {
 		"a double quote":                {`invalid string "{\"key\":\"S3CR3T\"}", expected a struct`, "invalid string …"},
 		"a value that was quoted twice": {`invalid string "\"S3CR3T\"", expected a struct`, "invalid string …"},
 		"a long key":                    {"cannot open " + longKey, "cannot open …"},
+		"a wrapped key":                 {"cannot open " + strings.Repeat(strings.Repeat("S3cr", 16)+" ", 9) + "S3==: too long", "cannot open …: too long"},
+		"a short wrapped key":           {"cannot open " + strings.Repeat(strings.Repeat("S3cr", 16)+" ", 2) + "S3cr", "cannot open …"},
+		"a long path":                   {"cannot open /var/lib/restate/data/production/node1/logstore", "cannot open /var/lib/restate/data/production/node1/logstore"},
 		"a key at the limit of a value": {
 			"cannot open " + strings.Repeat("x", maxValueBytes-40) + " or " + longKey, "cannot open … or",
 		},

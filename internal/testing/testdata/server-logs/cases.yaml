@@ -63,3 +63,9 @@
   exit: [0, 1]
   says: ['ExpiredToken']
   never: ['SEKRET']
+
+# An invented key stood where its path belongs. It was wrapped at 76 columns, and its line breaks had become spaces.
+- run: timeline secrets/folded.log
+  exit: [0]
+  says: ['service account']
+  never: ['[A-Za-z0-9+/]{40}', 'Cn0K']
