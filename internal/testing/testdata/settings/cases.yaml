@@ -37,3 +37,11 @@
   exit: [0]
   says: ['to \[default-retry-policy\]']
   never: [Remove]
+
+# The file was written by hand. Restate 1.7.12 and 1.8.1 took snapshots with the same destination and variables.
+- run: check azure-emulator/compose.yaml
+  exit: [0]
+  never: ['AZURE_STORAGE_ACCOUNT_NAME']
+- run: check azure-emulator/without-emulator.yaml
+  exit: [1]
+  says: ['AZURE_STORAGE_ACCOUNT_NAME']
