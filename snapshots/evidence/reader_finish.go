@@ -225,7 +225,8 @@ func (c *Capture) describeOrigin() {
 	}
 }
 
-// progressOf returns the value for MetadataOrigin.Progress.
+// progressOf returns the highest applied LSN and leader epochs of each partition, by which a later
+// capture can show a restore.
 func progressOf(replicas []ProcessorStatus) map[cluster.PartitionID]snapshots.Progress {
 	all := make(map[cluster.PartitionID]snapshots.Progress)
 	for _, replica := range replicas {

@@ -144,7 +144,8 @@ type historian struct {
 	position           Time                    // the highest Event.position so far
 }
 
-// A checkpoint is what remains of an observation, to find out later whether a restore undid it.
+// A checkpoint is the part of a capture that is kept to decide whether a later restore erased its
+// state.
 type checkpoint struct {
 	state   *statediff.State // see statediff.State.Checkpoint
 	takenBy Time             // 0 if the capture has no date
@@ -525,8 +526,8 @@ type discontinuity struct {
 	// rewind is the proof that the cluster went back although no metadata version decreased. If it
 	// is set, Continuity is zero.
 	rewind statediff.Rewind
-	// undoneAt is the earliest moment that a restore is known to have undone, or 0. The backup is
-	// older.
+	// undoneAt is the time of the earliest known event that a restore erased, or 0. The backup was
+	// made before that time.
 	undoneAt Time
 	// logged is restore.evidence if the server logs show a restore, and otherwise empty.
 	logged string

@@ -28,8 +28,8 @@ type Incident struct {
 	// Errors lists the fingerprints of the errors that are a symptom, a cause or an effect of the
 	// incident.
 	Errors []string `json:"errors,omitempty"`
-	// UndoneAt is, for a restore, the earliest moment that the input proves undone. The backup is
-	// older, so acknowledged writes may be lost at least since then. It is 0 if it is unknown.
+	// UndoneAt is the time of the earliest known event that a restore erased, or 0. The backup was
+	// made before that time, so acknowledged writes may be lost at least since then.
 	UndoneAt Time `json:"undone_at,omitzero"`
 
 	errors []*ErrorPeriod // the periods of Errors, the most relevant first

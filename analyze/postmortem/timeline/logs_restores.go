@@ -13,13 +13,14 @@ import (
 
 // This file detects restores in the server logs. Package statediff does so for captures.
 
-// A restore is a point at which the server logs show that the metadata went back to an earlier
+// A restore is a point at which the server logs show that the cluster went back to an earlier
 // state.
 type restore struct {
 	at Time // the start of the first process that got an earlier number
 	// evidence is a clause such as "generation 3 of N1 occurs twice".
 	evidence string
-	// undoneAt is the earliest moment that the logs prove undone. The backup is older.
+	// undoneAt is the time of the earliest logged event that the restore erased. The backup was made
+	// before that time.
 	undoneAt Time
 	// earlier is the process that had logged the same number, or a higher one.
 	earlier *serverlog.Process
@@ -33,10 +34,10 @@ type counter struct {
 	name string
 	// read returns the value in a message and the series to which it belongs, or the value 0.
 	read func(m message) (counterSeries, uint64)
-	// proves reports whether it is proof of a restore that a later process logs m, with a value
-	// that is no higher than in the previous message of its series. Nil means that it always is.
+	// proves reports whether m proves a restore, given that a later process logged m with a value no
+	// higher than that of earlier. If proves is nil, every such message does.
 	proves func(ix *logIndex, m, earlier message) bool
-	// mayRepeat is true if only a lower value is proof.
+	// mayRepeat is true if an equal value is normal, so that only a lower value proves a restore.
 	mayRepeat bool
 }
 
@@ -80,8 +81,8 @@ var counters = []counter{
 	}},
 	// A replica starts, and its log ends before a snapshot that its node had logged, or before the
 	// end of an earlier replay. A replica that rebuilds its store begins earlier, but has the same
-	// end. Lost disks also shorten a log, so all nodes must have been down. That is also so,
-	// whatever their clocks say, if no peer ever saw the node go down.
+	// end. Lost disks also shorten a log, so this counts only if all nodes were down. Clocks may
+	// differ, so it also counts if no peer has logged this node as down.
 	{name: "LSN", mayRepeat: true, read: func(m message) (counterSeries, uint64) {
 		showsLSN := m.Kind == serverlog.SnapshotAvailable || m.Kind == serverlog.ProcessorStarted
 		return counterSeries{node: m.Process.Node.ID, partition: m.ID}, m.numberIf(showsLSN && m.Process.Node.ID != 0)
@@ -100,7 +101,8 @@ func (m message) numberIf(condition bool) uint64 {
 	return m.Number
 }
 
-// findSigns returns a restore for each message in which the counter c proves one.
+// findSigns returns one sign, which is a candidate restore, for each message in which the counter c
+// proves one. findRestores merges the signs of the same restore.
 func (ix *logIndex) findSigns(c counter) (signs []restore) {
 	valueOf := func(m message) uint64 { _, value := c.read(m); return value }
 	history := make(map[counterSeries][]message) // the messages since the last sign
@@ -112,6 +114,9 @@ func (ix *logIndex) findSigns(c counter) (signs []restore) {
 		isUndone := func(earlier message) bool { return valueOf(earlier) > is || valueOf(earlier) == is && !c.mayRepeat }
 		if past := history[series]; len(past) > 0 {
 			earlier := past[len(past)-1]
+			if m.Kind == serverlog.SnapshotAvailable && is <= valueOf(earlier) {
+				continue // an older snapshot says nothing about the end of the log
+			}
 			if isUndone(earlier) && ix.isOfLaterProcess(m, earlier) && (c.proves == nil || c.proves(ix, m, earlier)) {
 				owner := wording.If(m.Kind == serverlog.JoinedCluster, series.node.String())
 				evidence := fmt.Sprintf("%s %d of %s ", c.name, is, cmp.Or(owner, fmt.Sprint("partition ", m.ID))) +

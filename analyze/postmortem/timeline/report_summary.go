@@ -396,7 +396,7 @@ func (t *Timeline) describeRestores() string {
 		wording.If(len(restores) > 1, " "+wording.Count(len(restores), "time"))+
 		wording.If(len(doubted) > 0, ", unless "+cmp.Or(doubted...)+wording.Plural(len(doubted),
 			" is an outdated export", " and others are outdated exports"))+".",
-		"Acknowledged writes may be lost"+wording.If(since != 0, ", at least since "+t.FormatTime(since))+
+		"Acknowledged writes may be lost"+wording.If(since != 0, ", at least since "+t.FormatTime(since)+" (the backup is older)")+
 			", so keep all disks, backups and snapshots.",
 		t.describeLocalName(), t.describePossibleCopy())
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/postmortem/timeline"
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
@@ -192,4 +193,27 @@ func discontinuitiesIn(t *testing.T, files []testincident.File) (incidents []*ti
 	return slices.DeleteFunc(incidents, func(i *timeline.Incident) bool {
 		return i.Impact != timeline.ImpactOlderMetadata && i.Impact != timeline.ImpactOtherCluster
 	})
+}
+
+// The recordings have crashes, lost disks, rebuilt stores and changes of leaders, but no restore.
+func TestFindRewind_FindsNoneInRecordings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	t.Parallel()
+	var previous *statediff.State
+	var previousName string
+	for _, input := range recordedCaptures(t) {
+		capture, err := read(input.Name, filesOf(t, input))
+		if err != nil {
+			continue
+		}
+		state := statediff.StateOf(&check(capture).Result)
+		if path.Dir(previousName) == path.Dir(input.Name) {
+			if rewind := statediff.FindRewind(previous, state); !rewind.IsZero() {
+				t.Errorf("from %s to %s: %v, want no rewind", previousName, input.Name, rewind)
+			}
+		}
+		previous, previousName = state, input.Name
+	}
 }

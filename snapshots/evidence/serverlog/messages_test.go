@@ -123,6 +123,7 @@ func TestRead_MasksReasonOfFatalError(t *testing.T) {
 		"a value that was quoted twice": {`invalid string "\"S3CR3T\"", expected a struct`, "invalid string …"},
 		"a long key":                    {"cannot open " + longKey, "cannot open …"},
 		"a wrapped key":                 {"cannot open " + strings.Repeat(strings.Repeat("S3cr", 16)+" ", 9) + "S3==: too long", "cannot open …: too long"},
+		"a URL that looks like a key":   {"cannot open s3://acme/restate/Snapshots/Europe/cluster0001/customer-a.internal/x", "cannot open s3://…"},
 		"a short wrapped key":           {"cannot open " + strings.Repeat(strings.Repeat("S3cr", 16)+" ", 2) + "S3cr", "cannot open …"},
 		"a long path":                   {"cannot open /var/lib/restate/data/production/node1/logstore", "cannot open /var/lib/restate/data/production/node1/logstore"},
 		"a key at the limit of a value": {

@@ -1191,7 +1191,7 @@
   json:
     'incidents.#.impact': [older-metadata]
     incidents.0.undone_at: '2027-01-04T20:09:22.744Z'
-  says: ['logs 0-3 were rewound', 'was restored to an earlier state\. Acknowledged writes may be lost, at least since 20:09:2\d, so keep all disks, backups and snapshots\.\s*\z']
+  says: ['logs 0-3 were rewound', 'was restored to an earlier state\. Acknowledged writes may be lost, at least since 20:09:2\d \(the backup is older\), so keep all disks, backups and snapshots\.\s*\z']
 - run: diff restores/volume-snapshot.tar.zst/restored/full/live-20270104T200930Z restores/volume-snapshot.tar.zst/restored/full/live-20270104T200946Z
   exit: [1]
   json: {'events.#(fact=="history").entities.#': 4}
