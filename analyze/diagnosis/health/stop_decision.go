@@ -278,8 +278,8 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
 	// CannotRestart tells the operator that a permanent stop is safe, so this row must come after
-	// every row that answers Undecided. The next row is an exception, because it may only mean that
-	// the capturing machine lacks a route. A report must then not call the permanent stop safe.
+	// every row that answers Undecided. Only the next row may follow it, because whatif does not
+	// call the permanent stop safe while that row applies.
 	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
 	{GroundUnconnectedNodes, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.Has(NodesUnconnected) }, causedBy(NodesUnconnected)},

@@ -207,7 +207,7 @@ func Goals(status *health.Status) []remedies.Goal {
 
 // GoalsBeforeRemoval returns the result of Goals, reduced to the actions that must be done before
 // the nodes in leaving are removed. A removal may require restarts of other nodes, so these actions
-// rule out a network partition, repair the nodes that stay, and save the records that only their
+// rule out a network partition or a firewall, repair the nodes that stay, and save the records that only their
 // replicas have.
 //
 // A metadata server on standby is repaired even if it is leaving. The other nodes cannot restart
@@ -218,7 +218,8 @@ func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals
 	for _, goal := range Goals(status) {
 		mustPrecede := func(action actions.Action) bool {
 			if definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore ||
-				action.Kind == actions.SetAsideOtherCluster || goal.Fault.Kind == health.CannotReplay {
+				action.Kind == actions.SetAsideOtherCluster || goal.Fault.Kind == health.CannotReplay ||
+				goal.Fault.Kind == health.NodesUnconnected {
 				return true
 			}
 			repairsNodes := isNodeRepair(goal.Fault, action) || remedies.IsExitRemedy(action.Kind)

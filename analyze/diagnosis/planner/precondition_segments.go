@@ -83,6 +83,19 @@ var sealCanFollowRestart = sealCanFinish.unless(func(model *model, args message.
 		lists.Overlap(slices.Concat(args.Nodes, args.OtherNodes), missing)
 })
 
+// drainCanFollow guards the other steps of a removal: the new segments, and the removal of a vote.
+// While a leaving node has yet to be drained, it requires sealCanFinish for all logs, as the drain
+// does. Without the drain these steps achieve nothing, and a new segment may select a missing member.
+var drainCanFollow = (&precondition{
+	holds:     func(model *model, _ message.Args) sim.Tristate { return sealCanFinish.holds(model, message.Args{}) },
+	establish: func(model *model, _ message.Args) actions.List { return sealCanFinish.remedy(model, message.Args{}) },
+	refusal: func(model *model, _ message.Args) message.Message {
+		return sealCanFinish.refusal(model, message.Args{})
+	},
+}).unless(func(model *model, _ message.Args) bool {
+	return !slices.ContainsFunc(lists.Without(model.leaving, model.drained), model.mayBeSelected)
+})
+
 // unless returns a copy of p that also holds if isExempt returns true. p must never be unknown.
 func (p precondition) unless(isExempt func(*model, message.Args) bool) *precondition {
 	holds := p.holds
@@ -92,9 +105,9 @@ func (p precondition) unless(isExempt func(*model, message.Args) bool) *precondi
 	return &p
 }
 
-// mayAddNode reports whether sealCanFinish holds before the first step. It decides whether the plan
-// may suggest a new node in advice that the operator can follow although no start has succeeded.
-func (m *model) mayAddNode() bool {
+// canSealNow reports whether all serving logs can be sealed in the captured cluster, without any
+// start. Otherwise no advice that lacks the precondition sealCanFinish may suggest a new node.
+func (m *model) canSealNow() bool {
 	captured := model{simulator: m.simulator}
 	return sealCanFinish.holds(&captured, message.Args{}) != sim.No
 }

@@ -83,6 +83,16 @@ func TestSealCanFinish_Decisions(t *testing.T) {
 	})
 }
 
+func TestDrainCanFollow_Decisions(t *testing.T) {
+	leaves := func(m *model) { m.leaving = nodeList{1} }
+	checkPrecondition(t, drainCanFollow, message.Logs(7), actions.StartNodes, []preconditionRow{
+		{"N1 leaves", nil, leaves, sim.Yes},
+		{"N1 leaves, and another log cannot be sealed", needsFourthMember, leaves, sim.No},
+		{"N1 is drained already", given.All(needsFourthMember, given.Storage("read-only", 1)), leaves, sim.Yes},
+		{"no node leaves", needsFourthMember, nil, sim.Yes},
+	})
+}
+
 func TestSealPrecondition_Decisions(t *testing.T) {
 	for _, row := range []struct {
 		name   string

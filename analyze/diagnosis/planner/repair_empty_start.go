@@ -436,7 +436,7 @@ func (m *model) addJoinInstruction(step *actions.Step, ids []cluster.NodeID) {
 func (d *definition) addJoinChecks(model *model, step *actions.Step, action *actions.Action) {
 	var emptied []cluster.NodeID
 	switch {
-	case action.AddsNodes && d.isIndependent && !model.mayAddNode(): // no precondition withholds such advice
+	case action.AddsNodes && d.isIndependent && !model.canSealNow(): // no precondition withholds such advice
 		step.Do = message.New("Do not add a node while logs cannot be sealed. Repair that first, and check again.")
 	case d.starts == newServers, action.AddsNodes:
 		model.addJoinInstruction(step, nil)

@@ -41,7 +41,7 @@ var segmentsHaveRoom = &precondition{
 		return yesIf(!model.status.RejectsNewSegment(args.Logs...) ||
 			len(model.status.StoreDefects) == 1 && model.hasDone(actions.AllowMetadataWrites))
 	},
-	refusal: says("No log may be reconfigured until the log metadata has room for new segments."),
+	refusal: says("No log may be reconfigured until the metadata store accepts new segments."),
 	mayPass: true,
 	harm:    health.StoreDefect,
 }

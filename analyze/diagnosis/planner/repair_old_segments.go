@@ -409,14 +409,14 @@ func (m *model) segmentsWithoutWriteQuorum() []health.LogPlacement {
 // file has been edited, but does not use that destination until it restarts.
 func varyUrgentSnapshot(entry *definition, model *model, args *message.Args) message.Message {
 	if model.status.Evidence().Release().MayHave(cluster.NodeTables) {
-		entry.followUp = message.New(`If a snapshot fails, for example with "not configured", `+
-			"flush the partition stores instead: `{}`.", model.route().send(message.New(flushCommand)))
+		entry.followUp = message.New(`If a snapshot fails, for example with "not configured", ` +
+			"flush the partition stores instead: `" + flushCommand + "`.")
 	}
 	return varyUrgentSave(entry, model, args)
 }
 
-// varyUrgentSave lets the operator skip the snapshot or the flush if Args.Nodes are about to return.
-// It does not if one of them has lost its records, or while a start can lose writes.
+// varyUrgentSave returns the sentence that the snapshot or the flush is needless if Args.Nodes return
+// soon. It returns nil if one of them has lost its records, or if a start is unsafe.
 func varyUrgentSave(_ *definition, model *model, args *message.Args) message.Message {
 	if model.isStartUnsafe() || lists.Overlap(args.Nodes, model.status.NodesWith(health.UnderReplicated)) {
 		return nil

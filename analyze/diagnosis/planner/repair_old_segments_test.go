@@ -274,6 +274,7 @@ func TestVaryTrimmingNode_Decisions(t *testing.T) {
 // replicas, the plan saves them first, and outside its branches.
 func TestSaveReplicas_PrecedesEveryDisturbanceInEveryState(t *testing.T) {
 	grown := given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0))
+	planned := 0
 	for name, state := range map[string]struct {
 		fact   given.Fact
 		change change
@@ -294,18 +295,26 @@ func TestSaveReplicas_PrecedesEveryDisturbanceInEveryState(t *testing.T) {
 			t.Run(name+"/"+string(entry.kind), func(t *testing.T) {
 				status := modelOf(t, given.All(grown, state.fact), state.change).status
 				action := entry.kind.For(message.Args{Nodes: nodeList{4}, OtherNodes: nodeList{3}, Text: "text"})
-				steps := NewPlan(status, remedies.Goal{Actions: append(remedies.SaveReplicasActions(status), action)}).Steps
+				steps := NewPlan(status, remedies.Goal{Actions: actions.List{action}}).Steps
+				taken := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Action == entry.kind })
+				if taken < 0 {
+					return // the plan withholds the action
+				}
+				planned++
 				save := slices.IndexFunc(steps, func(step actions.Step) bool {
 					return step.Branch == "" && (step.Action == actions.FlushReplicas || step.Action == actions.SnapshotReplicas)
 				})
 				if save < 0 {
 					t.Fatal("the plan does not save the replicas outside its branches")
 				}
-				if slices.ContainsFunc(steps[:save], func(step actions.Step) bool { return step.Action == entry.kind }) {
+				if save > taken {
 					t.Errorf("the plan saves the replicas only in step %d", save+1)
 				}
 			})
 		}
+	}
+	if planned < 150 {
+		t.Errorf("%d plans have their action, want at least 150", planned)
 	}
 }
 

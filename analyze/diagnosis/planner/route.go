@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"slices"
 	"strings"
 
 	"restate-lint/analyze/actions"
@@ -43,9 +42,11 @@ type route struct {
 	isMixed bool
 }
 
-// newRoute chooses the nodes that receive the commands of the plan for goals. They respond, and no
-// goal stops, replaces or removes them. Admin nodes without a fault are preferred. If the capture
-// lists no nodes, the route is the address at which the capture was taken.
+// newRoute chooses the nodes that receive the commands of the plan for goals. The capture has reached
+// them, and no goal stops, replaces or removes them.
+//
+// Admin nodes without a fault are preferred. If no node qualifies, the route is the address at
+// which the capture was taken, unless that led to a node which does not stay.
 func newRoute(status *health.Status, goals []remedies.Goal) route {
 	capture := status.Evidence().Capture
 	nodes := capture.EffectiveMetadata().Nodes
@@ -57,9 +58,11 @@ func newRoute(status *health.Status, goals []remedies.Goal) route {
 			}
 		}
 	}
+	stays := func(id cluster.NodeID) bool { return !isDisplaced[id] && !status.IsUnresponsive(id) }
 	leadsAstray := func(n *snapshots.Node) bool { return capture.Record.LeadsToOtherCluster(n.Address) }
 	usable := nodes.Registered(func(n *snapshots.Node) bool {
-		return !isDisplaced[n.ID] && !status.IsUnresponsive(n.ID) && !leadsAstray(n) &&
+		state := status.Evidence().Node(n.ID)
+		return stays(n.ID) && (state == nil || !state.UnreachableFromClient) && !leadsAstray(n) &&
 			!n.StorageState.IsOutOfService() && !n.StorageState.IsDraining() && safeAddress(nodes, n.ID) != ""
 	})
 	r := route{addresses: []string{anyHost}, admin: anyHost, isMixed: len(nodes.Registered(leadsAstray)) > 0}
@@ -73,7 +76,8 @@ func newRoute(status *health.Status, goals []remedies.Goal) route {
 	}
 	if count > 0 {
 		r.addresses = lists.Map(usable[:count], func(n *snapshots.Node) string { return string(n.Address) })
-	} else if recorded := CaptureAddress(capture); recorded != "" && nodes == nil {
+	} else if recorded := CaptureAddress(capture); recorded != "" &&
+		(nodes == nil || capture.Record.Node != 0 && stays(capture.Record.Node) && len(capture.Record.Addresses) == 1) {
 		r.addresses = strings.Split(recorded, ",")
 	}
 	return r
@@ -86,11 +90,11 @@ func Addressed(status *health.Status, command string) string {
 	if r.isMixed {
 		return r.send(message.Verbatim(command)).String()
 	}
-	return command + " --address " + r.addresses[0]
+	return command + " --address " + strings.Join(r.addresses, ",")
 }
 
-// send returns command as the operator has to run it after the setup of the route. That is command
-// itself, unless the route is mixed and command runs restatectl without choosing a node.
+// send adds --single-address to a restatectl command if the route is mixed and the command has no
+// address. Otherwise it returns command unchanged.
 func (r route) send(command message.Message) message.Message {
 	line := command.String()
 	if !r.isMixed || !strings.HasPrefix(line, "restatectl ") || strings.Contains(line, "-address ") {
@@ -99,13 +103,19 @@ func (r route) send(command message.Message) message.Message {
 	return message.New(WithoutAddressVariable+"{} --single-address {}", line, r.admin)
 }
 
-// apply sends the commands of step along the route. If the step uses restatectl, directly or through
-// a procedure of the guide, its first precondition then sets restatectl up.
+// quotedCommandPattern matches a restatectl command in a sentence, with its backticks.
+var quotedCommandPattern = text.LazyRegexp("`restatectl [^`]*`")
+
+// apply gives the commands of step the option --single-address if the route is mixed. That includes
+// the commands that its verification and its follow-up quote.
 func (r route) apply(step *actions.Step) {
-	commands := step.Command.Append(step.Verification).String() + step.Preconditions.CommandLine() +
-		step.Round.Items.CommandLine()
-	if !strings.Contains(commands, "restatectl ") && !strings.Contains(step.Command.String(), guideCommand) {
+	if !r.isMixed {
 		return
+	}
+	for _, sentences := range []*message.Message{&step.Verification, &step.Then} {
+		*sentences = message.Verbatim(quotedCommandPattern().ReplaceAllStringFunc(sentences.String(), func(quoted string) string {
+			return "`" + r.send(message.Verbatim(strings.Trim(quoted, "`"))).String() + "`"
+		}))
 	}
 	sendAll := func(list actions.Instructions) actions.Instructions {
 		return lists.Map(list, func(item actions.Instruction) actions.Instruction {
@@ -113,8 +123,19 @@ func (r route) apply(step *actions.Step) {
 			return item
 		})
 	}
-	step.Command, step.Round.Items = r.send(step.Command), sendAll(step.Round.Items)
-	step.Preconditions = slices.Insert(sendAll(step.Preconditions), 0, r.setup())
+	step.Command = r.send(step.Command)
+	step.Preconditions, step.Round.Items = sendAll(step.Preconditions), sendAll(step.Round.Items)
+}
+
+// needsSetup reports whether step has to begin with route.setup. That is so if it uses restatectl,
+// directly or through a procedure of the guide. It is also so if it takes a new capture, and the
+// present one does not record its address. An independent step is not part of a plan, and only reads.
+func (d *definition) needsSetup(model *model, step *actions.Step) bool {
+	commands := step.Command.Append(step.Verification).String() + step.Preconditions.CommandLine() +
+		step.Round.Items.CommandLine()
+	capturesElsewhere := d.readsNewCapture && CaptureAddress(model.capture()) == "" && model.route().addresses[0] != anyHost
+	return !d.isIndependent && (capturesElsewhere || strings.Contains(commands, "restatectl ") ||
+		strings.HasPrefix(commands, guideCommand))
 }
 
 // setup returns the instruction that makes all later restatectl commands follow the route.

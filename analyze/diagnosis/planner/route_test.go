@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -37,6 +38,8 @@ func TestNewRoute_Decisions(t *testing.T) {
 		{name: "an export does not show which nodes run", fact: given.OnlyMetadata, want: []int{1, 2, 3}},
 		{name: "the first admin node is down", fact: firstAdminDown, want: []int{3}},
 		{name: "N1 is impaired", change: withCondition(health.FaultWritesRejected, 1), want: []int{2}},
+		{name: "the capture got no connection to N1", change: func(m *model) { m.status.Evidence().Node(1).UnreachableFromClient = true },
+			want: []int{2}},
 		{name: "N1 is drained", fact: given.Storage("read-only", 1), want: []int{2}},
 		{name: "N1 of an export has lost its data", fact: given.All(given.OnlyMetadata, given.Storage("data-loss", 1)),
 			want: []int{2, 3, 4}},
@@ -71,6 +74,9 @@ func forEachCommand(t *testing.T, fact given.Fact, check func(t *testing.T, step
 		for _, item := range append(step.Preconditions, step.Round.Items...) {
 			commands = append(commands, item.Command.String())
 		}
+		for _, quoted := range regexp.MustCompile("`([^`]*)`").FindAllStringSubmatch(step.Verification.Append(step.Then).String(), -1) {
+			commands = append(commands, quoted[1])
+		}
 		for _, command := range lists.Filter(commands, func(c string) bool { return strings.Contains(c, "restatectl ") }) {
 			t.Run(string(entry.kind), func(t *testing.T) { check(t, step, command) })
 		}
@@ -88,7 +94,7 @@ func TestRoute_SetsUpEveryCommand(t *testing.T) {
 
 func TestRoute_AvoidsOtherClusterInEveryCommand(t *testing.T) {
 	forEachCommand(t, otherClusterAtN1, func(t *testing.T, _ actions.Step, command string) {
-		asksOneNode := strings.HasPrefix(command, "restatectl --address ") || strings.HasSuffix(command, "get --key nodes_config")
+		asksOneNode := strings.HasPrefix(command, "restatectl --address ") || strings.Contains(command, "restatectl --single-address ")
 		if want := " --single-address " + addressOf(2); !asksOneNode && !strings.HasSuffix(command, want) {
 			t.Errorf("the command is %q, want it to end with %q", command, want)
 		}
@@ -128,4 +134,22 @@ func TestScriptReachesCluster_Decisions(t *testing.T) {
 		{"a node is down", firstAdminDown, nil, sim.Yes},
 		{"another cluster has an address", otherClusterAtN1, nil, sim.No},
 	})
+}
+
+// The capture script also connects to localhost by default.
+func TestRoute_SetsUpNewCaptureUnlessAddressIsRecorded(t *testing.T) {
+	recorded := given.Capture(func(c *evidence.Capture) {
+		c.Record = &evidence.CaptureRecord{Addresses: []text.Untrusted{text.Untrusted(addressOf(1))}}
+	})
+	for name, test := range map[string]struct {
+		fact given.Fact
+		want bool
+	}{"an export": {given.OnlyMetadata, true}, "a full capture": {recorded, false}} {
+		t.Run(name, func(t *testing.T) {
+			step := FirstStep(modelOf(t, test.fact, nil).status, actions.Action{Kind: actions.CheckAgain})
+			if got := strings.Contains(step.Preconditions.CommandLine(), addressOf(1)); got != test.want {
+				t.Errorf("the step has the checks %q; they set the address: %t, want %t", step.Preconditions.Prose(), got, test.want)
+			}
+		})
+	}
 }

@@ -88,7 +88,7 @@ func (d *definition) addStartCheck(model *model, step *actions.Step) {
 	if slices.ContainsFunc(model.neededStarts, model.status.IsImpaired) { // such a node was up all along
 		check.text, check.command = "Check that the report on a new capture shows no fault of {nodes}.", ""
 	}
-	if d.beginsSeal() && !model.mayAddNode() {
+	if d.beginsSeal() && !model.canSealNow() {
 		check.outcome = "If not, skip this step: it would begin a seal that cannot finish, which stops the log."
 	}
 	step.Checks = append(step.Checks, actions.StartsSucceeded)

@@ -58,6 +58,6 @@ func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status
 	// otherwise a more specific reason is given
 	if len(status.StoreDefects) > 0 && len(*undecided) == 0 {
 		undecided.Add("metadata store",
-			"the stored metadata is outdated or damaged, so it may not show everything that needs a node")
+			"the metadata store has a defect, so it may not show everything that needs a node")
 	}
 }

@@ -37,11 +37,10 @@ func startWithOneCopyOn(network *network, t testing.TB, settings string) *Cluste
 // survivesFailedStart is the run in which N2 exits when the plan starts it. The operator takes the
 // remaining steps whose checks pass, and all partitions must keep serving. The next start succeeds.
 func survivesFailedStart(op *operator) {
-	op.settle()
-	entry, answer := op.ask(check, recording.Expectation{Verdict: recording.NotClear, Action: actions.RaiseReplication})
-	if len(entry.Client.Available) < partitions {
-		op.t.Fatalf("the client saw %+v before the first step, want all partitions available", entry.Client)
+	if client, _ := op.ledger.watch(op.settle); len(client.Available) < partitions {
+		op.t.Fatalf("the client saw %+v before the first step, want all partitions available", client)
 	}
+	entry, answer := op.ask(check, recording.Expectation{Verdict: recording.NotClear, Action: actions.RaiseReplication})
 	entry.Situation.HasStartFailed = true
 	op.withoutFailedWrite(func() {
 		for _, step := range entry.Situation.Plan(answer) {

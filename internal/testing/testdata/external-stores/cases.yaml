@@ -167,6 +167,9 @@
     captures.0.plan.0.action: allow-metadata-writes
   says: ['metadata store refuses writes', 'is denied', 'Do not restart any node']
   never: ['Cause: Unknown', 'restart N2', 'metadata available']
+- run: whatif --survey bucket-denies-writes/node-stopped.tar.gz
+  exit: [1]
+  says: ['N1 outage read-only']
 - run: check bucket-denies-writes/node-stopped.tar.gz
   exit: [1]
   json:

@@ -106,7 +106,7 @@
 - run: removable N2 only-copy-lost-1.8.1/capture.tar.gz
   exit: [1]
   says: ['No tested repair is known', 'existing data directory']
-  never: ['storage-state read-only']
+  never: ['storage-state read-only', 'remove-node']
 - run: whatif --replication 2 only-copy-lost-1.8.1/capture.tar.gz
   exit: [1]
   says: ['\ANO']
@@ -169,7 +169,10 @@
     'nodes.0.steps.#(action=="unpin-leader").checks': [starts-succeeded]
 - run: removable N3 only-copy-off-among-five/frozen.tar.gz
   exit: [1]
-  never: ['placement unfreeze', '(?i)add a new node']
+  never: ['placement unfreeze', '(?i)add a new node', 'remove-node']
+- run: removable N3 only-copy-off-among-five/follower.tar.gz
+  exit: [1]
+  never: ['(?s)OR, if.*(logs reconfigure|remove-node)']
 - run: check --steps only-copy-off-among-five/follower.tar.gz
   exit: [1]
   json:

@@ -120,5 +120,13 @@
 - run: upgrade --to 1.8.2 node-takes-no-new-connections.tar.gz
   exit: [3]
   says: ['\AUNKNOWN', 'no connection to N3']
+- run: whatif --replication 3 node-takes-no-new-connections.tar.gz
+  exit: [3]
+  says: ['no connection to N3']
+  never: ['config set']
+- run: removable N2 node-takes-no-new-connections.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: capture-on-node
 - run: whatif --without N1,N2 node-takes-no-new-connections.tar.gz
   exit: [1]
