@@ -11,7 +11,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/text"
 )
 
 // An edit changes the capture of exportWith.
@@ -84,36 +83,40 @@ const isChecked outcome.Cause = ""
 // log, so the list of logs may be empty only if there are no partitions. Rows are grouped by the
 // wanted cause, which is the same for WhyClusterUnchecked.
 func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
-	duplicateKey := func(kind documents.Kind) []snapshots.Anomaly {
-		return []snapshots.Anomaly{{
-			Anomaly: text.Anomaly{Kind: text.DuplicateKey}, Document: &documents.Document{Kind: kind},
-		}}
+	// withFile replaces the capture by one whose only file has the given text.
+	withFile := func(content string) edit {
+		return func(s *snapshots.Snapshot) {
+			capture, err := testsnapshot.ReadFiles(map[string]string{"export.json": content})
+			if err != nil {
+				t.Fatal(err)
+			}
+			*s = *capture.Snapshot
+		}
+	}
+	const (
+		nodes = `{"version":5,"cluster_name":"c","name_lookup":{},"nodes":[[2,"Tombstone"]]}`
+		logs  = `{"version":7,"logs":[[0,{"chain":[[1,{"index":0,"kind":"local","params":"0"}]]}]]}`
+		table = `{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":{"start":0,"end":18446744073709551615}}]]}`
+	)
+	withEdit := func(old, with string) edit {
+		return withFile(strings.Replace(nodes+"\n"+logs+"\n"+table, old, with, 1))
 	}
 	for want, edits := range map[outcome.Cause]map[string]edit{
 		isChecked: {
-			"no partition table": withGap(documents.Gap{Kind: documents.PartitionTable}),
-			"duplicate key in the partition table": func(s *snapshots.Snapshot) {
-				s.Anomalies = duplicateKey(documents.PartitionTable)
-			},
-			"rounded number": func(s *snapshots.Snapshot) {
-				s.Anomalies = duplicateKey(documents.NodesConfig)
-				s.Anomalies[0].Kind = text.RoundedNumber
-			},
+			"no partition table":                   withGap(documents.Gap{Kind: documents.PartitionTable}),
+			"duplicate key in the partition table": withEdit(`"start":0`, `"start":0,"start":0`),
+			"rounded number":                       withEdit(`"version":5`, `"version":5,"cluster_fingerprint":1.2345678901234567e+19`),
 			"neither logs nor partitions": func(s *snapshots.Snapshot) {
 				s.Logs = new(snapshots.Logs)
 				s.Partitions = &snapshots.Partitions{Document: &documents.Document{Complete: true, Version: 1}}
 			},
 		},
 		outcome.Unreadable: {
-			"damaged file":            withGap(documents.Gap{Damaged: true}),
-			"conflicting node status": withOrigin(snapshots.MetadataOrigin{HasStatusConflict: true}),
-			"duplicate node id":       func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
-			"duplicate key in the nodes": func(s *snapshots.Snapshot) {
-				s.Anomalies = duplicateKey(documents.NodesConfig)
-			},
-			"duplicate key in a log": func(s *snapshots.Snapshot) {
-				s.Logs.Get(0).Anomalies = duplicateKey(documents.BifrostConfig)
-			},
+			"damaged file":               withGap(documents.Gap{Damaged: true}),
+			"conflicting node status":    withOrigin(snapshots.MetadataOrigin{HasStatusConflict: true}),
+			"duplicate node id":          func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
+			"duplicate key in the nodes": withEdit(`"version":5`, `"version":5,"version":5`),
+			"duplicate key in a log":     withEdit(`"index":0`, `"index":0,"index":0`),
 			"two differing copies of the nodes": func(s *snapshots.Snapshot) {
 				other := &documents.Document{Kind: documents.NodesConfig}
 				s.Duplicates = []snapshots.DuplicateDocument{{Discarded: other}}

@@ -81,6 +81,10 @@ func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind)
 // ListGaps returns the missing and unreadable documents of the capture, sorted by kind and source.
 func ListGaps(s *snapshots.Snapshot) []ListedGap {
 	gaps := lists.Map(s.Gaps, func(gap documents.Gap) ListedGap {
+		var mistake *documents.Gap
+		if gap.HasLine() {
+			mistake, gap.Reason = new(gap), gap.String()
+		}
 		return ListedGap{
 			Kind:             gap.Key,
 			Source:           gap.Source,
@@ -89,7 +93,7 @@ func ListGaps(s *snapshots.Snapshot) []ListedGap {
 			Damaged:          gap.Damaged,
 			Cause:            gap.Cause,
 			Flaw:             gap.Flaw,
-			Pos:              gap.Located,
+			Mistake:          mistake,
 			QuotesRestatectl: gap.QuotesRestatectl,
 		}
 	})

@@ -5,24 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
-
-// A defect is a mistake in nodes_config or bifrost_config: a value that is missing, wrongly null,
-// of the wrong type or otherwise impossible, or a chain that violates an invariant. A defect does
-// not stop the decoding of the rest of the document.
-type defect struct {
-	pos text.Position
-	// place is a prefix for reason, such as "in a segment of log 1, ". It may be empty.
-	place string
-	// reason describes the wrong value and the form that it should have.
-	reason string
-	flaw   documents.Flaw
-}
 
 // flawOfValue returns the kind of defect for a value that could not be read: MissingKey if the file
 // omits the key (isAbridged is true), and WrongValue otherwise.
@@ -33,9 +20,9 @@ func flawOfValue(isAbridged bool) documents.Flaw {
 	return documents.WrongValue
 }
 
-func worstFlaw(defects []defect) (worst documents.Flaw) {
+func worstFlaw(defects []documents.Gap) (worst documents.Flaw) {
 	for i := range defects {
-		worst = max(worst, defects[i].flaw)
+		worst = max(worst, defects[i].Flaw)
 	}
 	return worst
 }
@@ -76,46 +63,46 @@ func (s *Snapshot) MayHaveNewerFormat(log *Log) bool {
 	return !s.NewerRelease().IsZero() && !log.IsParsed()
 }
 
-// maxDefectGaps limits the number of gaps that report the defects of one document. Any further
-// defects are only counted.
-const maxDefectGaps = 20
-
 // findDefects adds gaps for the defects of nodes_config and bifrost_config. While a capture has
 // such a gap, no command reports that it passed.
+//
+// A defect is a value that is missing, wrongly null, of the wrong type or otherwise impossible, or
+// a chain that violates an invariant. It does not stop the decoding of the rest of the document.
 func (s *Snapshot) findDefects() {
+	s.ambiguous = groupInFileOrder(s.ambiguousValues())
 	if s.Nodes != nil {
-		s.addDefectGaps(documents.NodesConfig, s.Nodes.Document, s.invalidValues(s.Nodes.Document, s.Anomalies))
+		s.addDefects(documents.NodesConfig, s.invalidValues(s.Nodes.Document, s.Anomalies))
 	}
 	if s.Logs == nil {
 		return
 	}
 	defects := s.invalidValues(s.Logs.Document, s.Anomalies)
-	var undecodable []defect
+	var undecodable []documents.Gap
 	for log := range s.Logs.All() {
 		if !s.MayHaveNewerFormat(log) {
 			certain, possible := s.defectsOfLog(log)
 			defects, undecodable = append(defects, certain...), append(undecodable, possible...)
 		}
 	}
-	s.addDefectGaps(documents.BifrostConfig, s.Logs.Document, defects)
-	s.addUndecodableLogsGap(undecodable)
+	s.addDefects(documents.BifrostConfig, defects)
+	s.Gaps = append(s.Gaps, groupInFileOrder(undecodable)...)
+	s.addUndecodableLogsGap()
 }
 
 // invalidValues returns a defect for each of the given anomalies that is an invalid value in d. It
 // returns nil unless d is nodes_config or bifrost_config. It also returns nil if the cluster runs a
 // newer release than restate-lint knows, for which the values may be valid; findUnparsedValues
 // records them instead.
-func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (defects []defect) {
+func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (defects []documents.Gap) {
 	if len(anomalies) == 0 || !d.Kind.HasNodesOrNodesets() || !s.NewerRelease().IsZero() {
 		return nil
 	}
 	if len(anomalies) >= text.MaxAnomalies { // a defect may be among those that were dropped
-		const reason = "too many values are unusual to check them all"
-		defects = append(defects, defect{pos: d.Pos(d.Offset, ""), reason: reason})
+		defects = append(defects, newMistake(d, d.Pos(d.Offset, ""), "too many values are unusual to check them all", "", 0))
 	}
 	for _, a := range anomalies {
 		if a.Document == d && a.Kind == text.InvalidValue {
-			defects = append(defects, defect{pos: a.Pos, reason: a.describe(), flaw: flawOfValue(a.IsAbridged())})
+			defects = append(defects, a.asGap())
 		}
 	}
 	return defects
@@ -124,18 +111,20 @@ func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (de
 // defectsOfLog returns the defects in the entry of the given log. Segments in an unknown format,
 // such as those whose parameters are not JSON at all, are returned separately in undecodable,
 // because a later release may have written them.
-func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []defect) {
+func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []documents.Gap) {
 	defects = s.invalidValues(log.document, log.Anomalies)
 	// An unreadable value is decoded as zero, which may violate an invariant of the chain. Do not
 	// report that as a second defect.
 	hasPlaceholders := worstFlaw(defects) == documents.WrongValue
+	add := func(problem string) {
+		reason := fmt.Sprintf("log %d %s", log.ID, problem)
+		defects = append(defects, newMistake(log.document, log.Pos(), reason, problem, documents.BrokenChain))
+	}
 	if log != s.Logs.Get(log.ID) {
-		defects = append(defects,
-			defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "is listed twice", documents.BrokenChain})
+		add("is listed twice, expected one entry for each log")
 	}
 	if len(log.Segments) == 0 {
-		defects = append(defects,
-			defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "has no segment", documents.BrokenChain})
+		add("has no segment, expected at least one")
 	}
 	for i := range log.Segments {
 		var found Violations
@@ -143,89 +132,63 @@ func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []defect) {
 			found.checkPlaceInChain(log, i)
 		}
 		found.checkParams(log, i)
-		for _, v := range found.list {
-			mistake := defect{v.pos(i), fmt.Sprintf("in a segment of log %d, ", log.ID), v.reason, v.flaw}
+		for _, v := range found {
+			reason := fmt.Sprintf("in a segment of log %d, %s", log.ID, v.Reason)
+			gap := newMistake(log.document, v.Pos(i), reason, v.family, v.flaw)
 			if v.flaw != 0 {
-				defects = append(defects, mistake)
+				defects = append(defects, gap)
 			} else if log.Segments[i].Kind != UnknownKind || !hasPlaceholders { // else already an anomaly
-				undecodable = append(undecodable, mistake)
+				gap.Flaw, gap.Damaged, gap.Cause = documents.WrongValue, false, documents.Undecodable
+				undecodable = append(undecodable, gap)
 			}
 		}
 	}
 	return defects, undecodable
 }
 
-// describe returns a clause for messages that states the invalid value and its expected form.
-func (a Anomaly) describe() string {
-	if a.MissingKey != "" {
-		return fmt.Sprintf("%q is missing: the %s must be %s", a.MissingKey, a.Subject, a.Expected)
-	}
-	return "the " + a.Subject + " is " + a.Value + ", expected " + a.Expected
-}
-
-// addDefectGaps reports the given defects of d as gaps in s.Gaps, with line and column. It also
-// saves the defects, so that Snapshot.Mistakes can list them. d is the document of the given kind,
-// or the SQL query result that substitutes for that document.
-//
-// Defects with the same reason share a gap. At most maxDefectGaps gaps are added, and the last one
-// states how many defects remain.
-func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, defects []defect) {
+// addDefects adds the given defects to s.Gaps, with one gap for each repeated edit. They belong to
+// the document of the given kind, or to the SQL query result that substitutes for that document.
+func (s *Snapshot) addDefects(kind documents.Kind, defects []documents.Gap) {
 	if len(defects) == 0 {
 		return
 	}
-	slices.SortStableFunc(defects, func(a, b defect) int { return cmp.Compare(a.pos.Offset, b.pos.Offset) })
-	var gaps []documents.Gap
-	groups, more := lists.GroupBy(defects, func(found defect) string { return found.reason }), len(defects)
-	template := documents.Gap{
-		Key: d.Key(), Kind: kind, Source: d.Source.Name,
-		Flaw: worstFlaw(defects), IsMalformed: true, Damaged: true, HasHint: !d.IsStoreValue,
+	flaw := worstFlaw(defects)
+	for i := range defects {
+		defects[i].Kind, defects[i].Flaw = kind, flaw
 	}
-	s.addMistakes(template, defects)
-	for _, same := range groups[:min(len(groups), maxDefectGaps)] {
-		more -= len(same)
-		repeats := wording.If(len(same) > 1, " (and in "+wording.Count(len(same)-1, "more place")+")")
-		gap := template
-		gap.Pos, gap.Reason = new(same[0].pos), same[0].place+same[0].reason+repeats
-		gaps = append(gaps, gap)
-	}
-	last := &gaps[len(gaps)-1]
-	last.Reason += wording.If(more > 0, ". The document has "+wording.Count(more, "more defect"))
-	documents.LocateGaps(gaps)
-	last.Reason += wording.If(!d.IsStoreValue, ". "+documents.ExampleHint)
 	s.defective = append(s.defective, kind)
-	s.Gaps = append(s.Gaps, gaps...)
+	s.Gaps = append(s.Gaps, groupInFileOrder(defects)...)
+}
+
+// groupInFileOrder applies documents.LocateAndGroup to gaps that all have a position, so that the
+// first place of a mistake in its file stands for the others.
+func groupInFileOrder(gaps []documents.Gap) []documents.Gap {
+	slices.SortStableFunc(gaps, func(a, b documents.Gap) int { return cmp.Compare(a.Pos.Offset, b.Pos.Offset) })
+	return documents.LocateAndGroup(gaps)
 }
 
 // addUndecodableLogsGap adds one gap for all logs with segments that cannot be decoded, unless the
 // log metadata already has a gap for malformed content.
-//
-// malformed lists the undecodable segments that count as mistakes, because nothing in the capture
-// suggests that a newer Restate release wrote them. They are saved, so that Snapshot.Mistakes can
-// list them.
-func (s *Snapshot) addUndecodableLogsGap(malformed []defect) {
+func (s *Snapshot) addUndecodableLogsGap() {
 	var ids []cluster.LogID
 	for log := range s.Logs.All() {
 		if !log.isDecoded() {
 			ids = append(ids, log.ID)
 		}
 	}
-	if len(ids) == 0 {
-		return
-	}
 	d := s.Logs.Document
-	logs := wording.NounWithIDs("log", slices.Compact(ids))
-	gap := documents.Gap{
-		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable, IsMalformed: true,
-		Reason: "segments of " + logs + " are malformed, or come from a later Restate release",
-	}
-	if len(malformed) > 0 {
-		gap.Flaw = documents.WrongValue
-		s.addMistakes(gap, malformed)
-	}
 	explains := func(gap documents.Gap) bool {
 		return gap.IsMalformed && gap.Kind == d.Kind && gap.Source == d.Source.Name
 	}
-	if !slices.ContainsFunc(s.Gaps, explains) {
-		s.Gaps = append(s.Gaps, gap)
+	if len(ids) == 0 || slices.ContainsFunc(s.Gaps, explains) {
+		return
 	}
+	logs := wording.NounWithIDs("log", slices.Compact(ids))
+	s.Gaps = append(s.Gaps, documents.Gap{
+		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable, IsMalformed: true,
+		Reason: "segments of " + logs + " are malformed, or come from a later Restate release",
+		IsConsequence: slices.ContainsFunc(s.ambiguous, func(gap documents.Gap) bool {
+			return explains(gap) && gap.IsUnknownValue()
+		}),
+	})
 }

@@ -65,7 +65,7 @@ func TestFinish_LocatesEachFlawOnce(t *testing.T) {
 		"no version": {strings.Replace(logsJSON(localSegment), `"version":5,`, "", 1), flaw{documents.MissingKey,
 			`input:1:1: "version" is missing: the version must be an integer from 0 to 4294967295`}},
 		"the same mistake twice": {logsJSON(segmentJSON(0, "[]"), segmentJSON(1, "[]")), flaw{documents.BrokenChain,
-			"input:1:160: in a segment of log 0, its nodeset is empty (and in 1 more place)"}},
+			"input:1:160: in a segment of log 0, its nodeset is empty, expected at least one node (also at input:1:292)"}},
 		"a mistyped LSN is not also 0": {logsJSON(`["x",{"kind":"local","params":"0"}]`), flaw{documents.WrongValue,
 			`input:1:36: the base LSN of a segment of log 0 is "x", expected an integer from 0 to 18446744073709551615`}},
 	} {
@@ -73,7 +73,7 @@ func TestFinish_LocatesEachFlawOnce(t *testing.T) {
 			var got []flaw
 			for _, gap := range snapshotOf(test.logs).Gaps {
 				if gap.IsUnreadable() {
-					got = append(got, flaw{gap.Flaw, gap.Located.String() + ": " + gap.Statement})
+					got = append(got, flaw{gap.Flaw, gap.String()})
 				}
 			}
 			if diff := cmp.Diff([]flaw{test.want}, got); diff != "" {

@@ -62,7 +62,7 @@ func TestMistakes_LocatesEachMistakeOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			logs := strings.NewReplacer(test.edits...).Replace(threeSegments)
 			var got []string
-			for _, mistake := range snapshotOf(logs).Mistakes() {
+			for _, mistake := range snapshotOf(logs).Mistakes().Occurrences() {
 				at := mistake.Located
 				got = append(got, strconv.Itoa(int(at.Line))+" "+logs[at.Offset:at.Offset+4])
 			}

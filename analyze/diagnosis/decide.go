@@ -138,7 +138,7 @@ func addOutcome(p *page.Page, result *Result) {
 	if result.Outcome.State == outcome.NotChecked {
 		isStated = result.Verdict.isNotChecked || result.Outcome.Cause == outcome.Crashed
 	}
-	shown := result.Outcome
+	shown := result.Outcome.In(p.CaptureDir)
 	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(result.Gaps, analyze.ListedGap.IsUnreadable) {
 		shown.Reason = "a part of the input is unreadable" // the report has listed the files
 	}

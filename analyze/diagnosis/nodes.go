@@ -63,6 +63,9 @@ var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 // selected and an entry is unreadable. Any other error lists the selectors that match no node.
 func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]cluster.NodeID, error) {
 	if !listsAllNodes(capture.Nodes) {
+		if slices.ContainsFunc(capture.Mistakes(), documents.Gap.HasLine) {
+			return nil, ErrNoNodes // the command lists the mistakes
+		}
 		if i := slices.IndexFunc(capture.Gaps, func(gap documents.Gap) bool { return gap.HasHint }); i >= 0 {
 			return nil, fmt.Errorf("%w: %v", ErrNoNodes, capture.Gaps[i])
 		}

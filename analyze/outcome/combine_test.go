@@ -13,13 +13,13 @@ func TestCombine_KeepsFirstOfEqualPrecedence(t *testing.T) {
 	}{
 		{"no parts", nil, Outcome{State: Passed}},
 		{"two failures", []Outcome{Fail("a"), Fail("b")}, Outcome{State: Failed, Reason: "a"}},
-		{"two unchecked", []Outcome{partial, failedExport}, Outcome{NotChecked, PartialExport, "a"}},
+		{"two unchecked", []Outcome{partial, failedExport}, Outcome{State: NotChecked, Cause: PartialExport, Reason: "a"}},
 		{"two unchecked and a failure", []Outcome{partial, failedExport, Fail("c")},
-			Outcome{Failed, PartialExport, "c; not checked: a"}},
+			Outcome{State: Failed, Cause: PartialExport, Reason: "c; not checked: a"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if got := Combine(test.parts...); got != test.want {
-				t.Errorf("Combine(%q) = %#v, want %#v", test.parts, got, test.want)
+				t.Errorf("Combine(%v) = %#v, want %#v", test.parts, got, test.want)
 			}
 		})
 	}

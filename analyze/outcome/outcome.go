@@ -1,5 +1,7 @@
 package outcome
 
+import "restate-lint/snapshots/documents"
+
 // An Outcome is the answer of a command for one input.
 type Outcome struct {
 	State State `json:"state"`
@@ -9,6 +11,17 @@ type Outcome struct {
 	// Reason is a clause, such as "bifrost_config lists no log". It may quote the input, and is empty
 	// if State is Passed.
 	Reason string `json:"reason,omitempty"`
+	// Mistake is the first mistake in the input if that mistake is the reason, and otherwise nil.
+	Mistake *documents.Gap `json:"-"`
+}
+
+// In returns o with a Reason whose position an editor can open, given dir, the directory of the
+// capture. Text output uses it. JSON does not, because it must not depend on where a capture lies.
+func (o Outcome) In(dir string) Outcome {
+	if o.Mistake != nil {
+		o.Reason, o.Mistake = o.Mistake.Describe(dir), nil
+	}
+	return o
 }
 
 // A State is one of the three outcomes. The values appear in reports.

@@ -14,7 +14,7 @@ func TestCombine_PrecedenceIsIndependentOfOrder(t *testing.T) {
 		{"inconclusive over passed", Pass(), inconclusive, inconclusive},
 		{"partial over inconclusive", inconclusive, partial, partial},
 		{"failed over inconclusive", inconclusive, failed, failed},
-		{"failed over partial", partial, failed, Outcome{Failed, PartialExport, "1 error; not checked: no logs"}},
+		{"failed over partial", partial, failed, Outcome{State: Failed, Cause: PartialExport, Reason: "1 error; not checked: no logs"}},
 		{"unreadable over failed", failed, unreadable, unreadable},
 		{"crashed over unreadable", unreadable, crashed, crashed},
 	} {

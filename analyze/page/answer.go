@@ -23,6 +23,8 @@ type Answer struct {
 	SkipComment bool
 	// Outcome is the outcome of the input. It is zero for an answer that judges nothing, such as a list.
 	Outcome outcome.Outcome
+	// Dir is the directory of the capture whose mistakes the answer may print, or "".
+	Dir string
 }
 
 // NewAnswer returns an Answer whose JSON form is value and whose page is built by show. show
@@ -53,10 +55,10 @@ func (a Answer) WriteJSON(w io.Writer) error {
 
 // ToPage builds the page of the answer.
 func (a Answer) ToPage(t Options) *Page {
-	p := &Page{Options: t}
+	p := &Page{Options: t, CaptureDir: t.ShownDir(a.Dir)}
 	a.BuildPage(p)
 	if a.Outcome.State == outcome.NotChecked { // the headline states the other outcomes
-		p.AddOutcome(a.Outcome)
+		p.AddOutcome(a.Outcome.In(p.CaptureDir))
 	}
 	return p
 }

@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -53,6 +54,15 @@ type Page struct {
 	// IsComment is set for a report that will be posted, for example on a pull request. Such a page
 	// has no source excerpts and a limited number of problems.
 	IsComment bool
+	// CaptureDir is the directory of the capture that the page describes, for the positions of its
+	// mistakes. It is a result of Options.ShownDir.
+	CaptureDir string
+}
+
+// ShownDir returns dir, the directory of a capture, if positions should begin with it. It returns ""
+// if dir lies outside the working directory and o.IsReadLocally is not set.
+func (o Options) ShownDir(dir string) string {
+	return wording.If(o.IsReadLocally || filepath.IsLocal(dir), dir)
 }
 
 // A BlockKind determines how a block is rendered and which of its fields are used.

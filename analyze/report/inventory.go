@@ -156,6 +156,8 @@ func AddGaps(p *page.Page, gaps []analyze.ListedGap) {
 		case IsExpectedGap(gap):
 		case gap.Source == "":
 			notCaptured = append(notCaptured, gap.Kind)
+		case gap.Mistake != nil:
+			lines = append(lines, gap.Mistake.Describe(p.CaptureDir))
 		default:
 			lines = append(lines, FormatGapSource(gap)+": "+gap.Reason)
 		}

@@ -1,10 +1,7 @@
 package report
 
 import (
-	"path"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
@@ -170,13 +167,7 @@ func FormatPosIn(options page.Options, dir string, at *text.Position) string {
 // that an editor can open it. It returns the position unchanged if it does not point into a file,
 // or if dir lies outside the working directory and options.IsReadLocally is not set.
 func PosIn(options page.Options, dir string, at text.Position) text.Position {
-	dir = path.Clean(dir)
-	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())
-	if isInFile && dir != "." && (filepath.IsLocal(dir) || options.IsReadLocally) {
-		// The name of a directory is as untrusted as that of a file.
-		at.File = text.Untrusted(strings.TrimSuffix(dir, "/")) + "/" + at.File
-	}
-	return at
+	return at.In(options.ShownDir(dir))
 }
 
 // OwnSteps returns the remediation steps that a report prints directly below the problem, because

@@ -164,6 +164,10 @@ func enclosingRepository(path string) string {
 
 // withLocation returns failure with the location of capture.
 func (inv *invocation) withLocation(failure analyze.CaptureFailure, capture load.CaptureRef) analyze.CaptureFailure {
+	if len(failure.Mistakes) > 0 { // their positions are relative to the directory
+		failure.Location = inv.locate(capture)
+		return failure
+	}
 	capture.Files = nil // so that a single file is located, not its directory
 	if file := pathOnDisk(capture.Path); capture.Path != "" && strings.HasPrefix(file, capture.Path) {
 		capture.Path = file // a search lists a compressed file without its extension

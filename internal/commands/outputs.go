@@ -280,6 +280,9 @@ func (inv *invocation) writeAnswer(a page.Answer) error {
 	if err := inv.openOutputs(format.Options{Tool: toolInfo, Text: inv.textStyle()}); err != nil {
 		return err
 	}
+	if len(inv.inputs) == 1 {
+		a.Dir = inv.locate(inv.inputs[0]).Dir
+	}
 	inv.printSummaryIfRedirected(a.Summary)
 	var errs *multierror.Error
 	for _, o := range inv.outputs {

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -88,9 +87,8 @@ func TestRead_InfersDamagedSegmentIndex(t *testing.T) {
 func TestRead_OversizedNodesetIsADefect(t *testing.T) {
 	members := strings.Repeat("1,", text.MaxElements) + "1"
 	entry := strings.Replace(replicatedEntry(`"index":5,`, 5), "[1]", "["+members+"]", 1)
-	want := []snapshots.SegmentDefect{{Segment: 1, Reason: text.ErrTooMany.Error()}}
-	if diff := cmp.Diff(want, readChain(t, ","+entry+endOfChain).Defects, cmpopts.IgnoreUnexported(want[0])); diff != "" {
-		t.Errorf("defects mismatch (-want +got):\n%s", diff)
+	if got, want := readChain(t, ","+entry+endOfChain).DefectReason(1), text.ErrTooMany.Error(); got != want {
+		t.Errorf("DefectReason(1) = %q, want %q", got, want)
 	}
 }
 

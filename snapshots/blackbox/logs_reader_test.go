@@ -18,9 +18,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// movedSpacePattern matches the column of a gap and the excerpt of a segment, which the space that
+// movedSpacePattern matches the position of a gap and the excerpt of a segment, which the space that
 // describeLogs moves can change.
-var movedSpacePattern = regexp.MustCompile(`column \d+|"params":"\{[^…]*…`)
+var movedSpacePattern = regexp.MustCompile(`json:\d+:\d+|"params":"\{[^…]*…`)
 
 // describeLogs parses a bifrost_config document and formats everything that was decoded, including
 // offsets. If general is set, a space is moved into the parameters of each segment. That changes

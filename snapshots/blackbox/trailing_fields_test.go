@@ -32,9 +32,9 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 	}{
 		"no field":            {ending: `}`},
 		"valid fields":        {ending: `,"modified_at":7,"new":[{"a":"b"}]}`},
-		"invalid known field": {ending: `,"modified_at":nul}`, wantGaps: []string{"column 253: not valid JSON"}},
-		"invalid new field":   {ending: `,"new":nul}`, wantGaps: []string{"column 245: not valid JSON"}},
-		"invalid object":      {ending: `,"new":{"a" 1}}`, wantGaps: []string{"column 248: not valid JSON"}},
+		"invalid known field": {ending: `,"modified_at":nul}`, wantGaps: []string{"b.json:1:253: not valid JSON"}},
+		"invalid new field":   {ending: `,"new":nul}`, wantGaps: []string{"b.json:1:245: not valid JSON"}},
+		"invalid object":      {ending: `,"new":{"a" 1}}`, wantGaps: []string{"b.json:1:248: not valid JSON"}},
 		"version twice":       {ending: `,"version":2}`, wantDuplicateKeys: 1},
 		"logs twice":          {ending: `,"logs":[]}`, wantDuplicateKeys: 1},
 		"new field twice":     {ending: `,"new":1,"new":2}`, wantDuplicateKeys: 1},

@@ -41,14 +41,14 @@ func TestTableForFile(t *testing.T) {
 }
 
 func TestGap_IsUnreadableOnlyIfInputWasSupplied(t *testing.T) {
-	for gap, want := range map[Gap]bool{
+	for gap, want := range map[*Gap]bool{
 		{Damaged: true}:                         true,
 		{Cause: CauseOf(errors.ErrUnsupported)}: true,
 		{Cause: NotCopied}:                      true,
 		{Cause: Undecodable}:                    true,
 		{Cause: CauseOf(io.EOF)}:                false,
 		{Cause: FailedRequest}:                  false,
-		SkippedInput("notes", ""):               false,
+		new(SkippedInput("notes", "")):          false,
 	} {
 		if got := gap.IsUnreadable(); got != want {
 			t.Errorf("%#v.IsUnreadable() = %t, want %t", gap, got, want)

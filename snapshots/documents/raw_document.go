@@ -140,7 +140,7 @@ func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) {
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
 			index := path.Base(v.Pointer())
-			d.AddGapAt(v.Pos().Offset, fmt.Sprintf("entry %s of %s cannot be decoded", index, name))
+			d.AddGapAt(v.Pos().Offset, name, fmt.Sprintf("entry %s of %s cannot be decoded", index, name))
 		}
 	}
 }
@@ -149,9 +149,9 @@ func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) {
 func (d *RawDocument) AddGap(reason string) { d.addGap(Gap{Source: d.Source.Name, Reason: reason}) }
 
 // AddGapAt records that the part of the document at the given byte offset of the source is
-// unreadable, and marks the document as incomplete.
-func (d *RawDocument) AddGapAt(offset int64, reason string) {
-	d.addGap(Gap{Source: d.Source.Name, Pos: new(d.Pos(offset, "")), Reason: reason})
+// unreadable, and marks the document as incomplete. family becomes Gap.Family, and may be empty.
+func (d *RawDocument) AddGapAt(offset int64, family, reason string) {
+	d.addGap(Gap{Source: d.Source.Name, Pos: new(d.Pos(offset, "")), Family: family, Reason: reason})
 }
 
 func (d *RawDocument) addGap(gap Gap) {

@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // recordFile returns a capture.json with the given command results, as built by commandResult.
@@ -94,7 +96,10 @@ func TestCaptureRecord_ExplainsMissingDocuments(t *testing.T) {
 			}
 			test.want.Source = "capture.json"
 			test.want.QuotesRestatectl = strings.HasPrefix(test.want.Reason, "restatectl")
-			if !slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { gap.Kind = ""; return gap == test.want }) {
+			if !slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
+				gap.Kind = ""
+				return cmp.Equal(gap, test.want, cmpopts.EquateComparable(text.Position{}))
+			}) {
 				t.Errorf("Gaps = %v, want them to include %v", s.Gaps, test.want)
 			}
 			const table = "sql/loglet_workers"

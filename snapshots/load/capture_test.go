@@ -66,12 +66,13 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 }
 
 // If a capture is named after its only file, the error omits that name, because the caller prints
-// it as a prefix. If the capture has another name, the error names the file.
+// it as a prefix. If the capture has another name, the error names the file. So does the position
+// of a mistake.
 func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for file, test := range map[string]struct{ content, wantReason string }{
 		"package.json": {`{"name":"x"}`, documents.OtherFormatReason(false)},
-		"brace.json":   {"{7:8}", "line 1, column 2: not valid JSON: expected a field name in double quotes. Correct the JSON. Or " + snapshots.ExportHint},
-		"cut":          {`{"version":`, "truncated in the middle of a value" + exportHintOfRead},
+		"brace.json":   {"{7:8}", "brace.json:1:2: not valid JSON: expected a field name in double quotes. Correct the JSON. Or " + snapshots.ExportHint},
+		"cut":          {`{"version":`, "cut:1:1: truncated in the middle of a value" + exportHintOfRead},
 		"nodes_config.json": {
 			`null`,
 			"null: either the key was mistyped, or it does not exist in the metadata store" + exportHintOfRead,
@@ -92,7 +93,7 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 			if !strings.Contains(errorText(err), file) {
 				t.Errorf("Read(directory) error = %v, want it to name %s", err, file)
 			}
-			if !strings.HasSuffix(errorText(err), ": "+test.wantReason) {
+			if !strings.HasSuffix(errorText(err), test.wantReason) {
 				t.Errorf("Read(directory) error = %v, want it to end with %q", err, test.wantReason)
 			}
 		})

@@ -283,7 +283,7 @@ func TestRead_TruncatedGzipNamedJSONIsGap(t *testing.T) {
 	chdirToTempTree(t, fileTree{"c/metadata/nodes_config.json": intact, "c/metadata/pp_epoch_0.json": truncated})
 	s := mustOpen(t, "c")
 
-	const wantGap = "pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value"
+	const wantGap = "metadata/pp_epoch_0.json:1:1: truncated in the middle of a value"
 	if gaps := sourceGaps(s); !slices.Contains(gaps, wantGap) {
 		t.Errorf("the files have the gaps %q, want %q among them", gaps, wantGap)
 	}
@@ -332,7 +332,7 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		"a": {"cut.tar: the archive is truncated"},
 		"b": {"cut.tar: the archive is truncated", "x: only 572 of 2000 bytes can be read: the archive is truncated"},
 		"d": {
-			"pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value",
+			"metadata/pp_epoch_0.json:1:1: truncated in the middle of a value",
 			"pp_epoch_0 (metadata/pp_epoch_0.json): the archive is truncated",
 			"other.tar: may be a separate capture: pass it as an argument of its own",
 		},

@@ -321,8 +321,7 @@ func (s *search) takeFiles(capture *candidate, dir *folder) {
 // its path relative to c.
 func (c *candidate) skip(name, reason string) {
 	gap := documents.SkippedInput(text.Untrusted(name), reason)
-	isRepeated := len(c.skipped) > 0 && c.skipped[len(c.skipped)-1] == gap
-	if !isRepeated {
+	if last := len(c.skipped) - 1; last < 0 || c.skipped[last].Source != gap.Source || c.skipped[last].Reason != reason {
 		c.skipped = append(c.skipped, gap)
 	}
 }

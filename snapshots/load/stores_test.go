@@ -340,7 +340,7 @@ func TestStores_ReportContradictionsAsAnomalies(t *testing.T) {
 			values: etcdValues{"nodes_config": {version: 4, payload: storedNodesV3}},
 			want: storeResult{
 				Documents: []string{"nodes_config"},
-				Gaps: []string{"nodes_config (dump#nodes_config): line 2, column 14: " +
+				Gaps: []string{"dump#nodes_config:2:14: " +
 					"the version stored alongside the value is 4, expected 3, which is the version in the value"},
 				Anomalies: []string{"version stored alongside the value is 4, not 3, which is the version in the value"},
 			},

@@ -1,5 +1,11 @@
 package text
 
+import (
+	"strings"
+
+	"github.com/tidwall/gjson"
+)
+
 // An AnomalyKind classifies how a value differs from what Restate writes.
 type AnomalyKind uint8
 
@@ -35,6 +41,35 @@ type Anomaly struct {
 	// MissingKey is the name of the missing field if the anomaly is an InvalidValue for a field that
 	// is absent from its object. Otherwise it is "".
 	MissingKey string
+
+	valueType string // of an InvalidValue; see TypeOf
+}
+
+// Family returns a key that is equal for the anomalies that one repeated edit causes. They have the
+// same field and the same expected form, and their values have the same JSON type or, for an
+// UnknownValue, are the same word. Numbers are ignored, because they identify the node or the log.
+func (a Anomaly) Family() string {
+	found := a.Value
+	if a.Kind == InvalidValue {
+		found = a.valueType
+	}
+	return strings.Map(func(c rune) rune {
+		if '0' <= c && c <= '9' {
+			return -1
+		}
+		return c
+	}, a.Pos.Pointer+" "+found+" "+a.Expected)
+}
+
+// TypeOf returns a word for the JSON type of a value, which tells different edits of a field apart.
+func TypeOf(value gjson.Result) string {
+	switch {
+	case !value.Exists():
+		return "missing"
+	case value.IsArray():
+		return "array"
+	}
+	return value.Type.String()
 }
 
 // MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"strings"
 )
 
@@ -216,6 +217,16 @@ type Position struct {
 	// field and inner are the unresolved paths passed to WithinField. Resolving them is deferred to
 	// Source.Lines because most positions are never displayed.
 	field, inner string
+}
+
+// In returns p with dir, the directory of its capture, in front of the name of its file, so that an
+// editor can open it. It returns p unchanged if dir is empty, or if p does not point into a file.
+func (p Position) In(dir string) Position {
+	if dir = path.Clean(dir); dir != "." && p.File != "" && (p.Source == nil || p.Source.IsFile()) {
+		// The name of a directory is as untrusted as that of a file.
+		p.File = Untrusted(strings.TrimSuffix(dir, "/")) + "/" + p.File
+	}
+	return p
 }
 
 // String returns "file:line:column", or only the file while the line has not been resolved.

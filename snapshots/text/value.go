@@ -156,7 +156,7 @@ func (v Value) ReportInvalid(want string) {
 	if v.IsOmitted() {
 		return
 	}
-	anomaly := Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want}
+	anomaly := Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want, valueType: TypeOf(v.Result)}
 	if !v.Exists() {
 		anomaly.MissingKey = v.pointerToken
 	}

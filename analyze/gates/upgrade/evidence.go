@@ -58,7 +58,11 @@ func (e *evaluator) isRequired(kind documents.Kind) bool {
 func (e *evaluator) checkEvidence() {
 	var failed detection
 	if unchecked := analyze.WhyClusterUnchecked(e.Snapshot); unchecked != nil {
-		failed.add(text.Position{}, "%s", unchecked.Reason)
+		if mistake := unchecked.Outcome().Mistake; mistake != nil {
+			failed.add(mistake.Position(), "%s", mistake.Reason)
+		} else {
+			failed.add(text.Position{}, "%s", unchecked.Reason)
+		}
 	}
 	for _, gap := range e.Gaps {
 		if e.isFailedEvidence(gap) {

@@ -158,7 +158,9 @@ func logletNotFoundError(capture *evidence.Capture, id cluster.LogletID) error {
 func notFoundError(capture *evidence.Capture, missing string) error {
 	for _, gap := range capture.Gaps {
 		mayHideLogs := capture.Logs == nil || gap.Kind == capture.Logs.Document.Kind
-		if gap.IsUnreadable() && mayHideLogs {
+		if gap.IsUnreadable() && mayHideLogs && gap.HasLine() {
+			return fmt.Errorf("%s: %w", missing, ErrUnreadable) // the command lists the mistakes
+		} else if gap.IsUnreadable() && mayHideLogs {
 			return fmt.Errorf("%s: %w: %v: %s", missing, ErrUnreadable, gap.Source, gap.Reason)
 		}
 	}

@@ -56,14 +56,14 @@ type fleetRow struct {
 	forbidden string
 }
 
-func newFleetRow(result *diagnosis.Result) fleetRow {
+func newFleetRow(options page.Options, result *diagnosis.Result) fleetRow {
 	row := fleetRow{
 		name:             result.Name.String(),
 		outcome:          result.Outcome,
 		isRead:           true,
 		isRiskSuppressed: result.IsDataRiskSuppressed,
 		severity:         result.Verdict.Severity,
-		cause:            describeCause(result),
+		cause:            describeCause(result, result.ShownDir(options)),
 	}
 	if result.Snapshot != nil {
 		row.stamp = statediff.StampOf(string(result.Name), result.Snapshot)
@@ -89,8 +89,8 @@ func newFleetRow(result *diagnosis.Result) fleetRow {
 
 // describeCause returns the text for the table cell that says what is wrong with a capture, or ""
 // if nothing is. If the capture failed or was not checked, the text also says so and gives the
-// reason, unless the other columns already imply that.
-func describeCause(result *diagnosis.Result) string {
+// reason, unless the other columns already imply that. dir is the directory of the capture.
+func describeCause(result *diagnosis.Result, dir string) string {
 	cause := wording.If(result.Verdict.Severity > 0, result.Verdict.Cause)
 	switch stated := result.Prohibitions.Stated(); {
 	case stated.Has(health.StartUnsafe):
@@ -105,16 +105,17 @@ func describeCause(result *diagnosis.Result) string {
 	case result.Outcome.State == outcome.Passed, failedOnError && result.Outcome.IsComplete():
 		return cause
 	case failedOnError && !result.InputOutcome().IsComplete():
-		return cause + "; " + result.InputOutcome().String()
+		return cause + "; " + result.InputOutcome().In(dir).String()
 	case result.Verdict.Severity == lint.Note: // the verdict only says that something is unknown
-		return result.Outcome.String()
+		return result.Outcome.In(dir).String()
 	}
-	return wording.JoinNonEmpty("; ", cause, result.Outcome.String())
+	return wording.JoinNonEmpty("; ", cause, result.Outcome.In(dir).String())
 }
 
 // newFailureRow returns the row of an input on which no rule was run.
 func newFailureRow(f analyze.CaptureFailure) fleetRow {
-	return fleetRow{name: f.Capture.String(), outcome: f.Outcome(), cause: f.Outcome().String()}
+	shown := f.Outcome().In(page.Options{}.ShownDir(f.Location.Dir))
+	return fleetRow{name: f.Capture.String(), outcome: f.Outcome(), cause: shown.String()}
 }
 
 // An urgency is the first criterion by which captures are sorted.

@@ -100,7 +100,7 @@ func (run fleetRun) looksLike(previous fleetRun) bool {
 func (row fleetRow) withoutName() fleetRow {
 	row.name = ""
 	row.anchor = ""
-	row.outcome.Reason = ""
+	row.outcome.Reason, row.outcome.Mistake = "", nil
 	row.warnings = 0
 	row.stamp = statediff.Stamp{Identity: row.stamp.Identity}
 	return row

@@ -174,7 +174,7 @@ func TestText_FrequentMistakeTakesOneLine(t *testing.T) {
 	if got := strings.Count(out, "duplicate key"); got != 1 {
 		t.Errorf("the report states the mistake %d times, want once:\n%s", got, out)
 	}
-	if want := "(and in 4 more places)"; !strings.Contains(out, want) {
+	if want := "(also at nodes_config.json:3:43, nodes_config.json:3:56 and in 2 more places)"; !strings.Contains(strings.ReplaceAll(strings.Join(strings.Fields(out), " "), "shop/", ""), want) {
 		t.Errorf("the report lacks %q:\n%s", want, out)
 	}
 }

@@ -1,7 +1,6 @@
 package format
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,7 +14,9 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // A noteKind classifies a captureNote. CI formats use it in place of a rule id.
@@ -91,7 +92,7 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	if len(result.Mistakes()) > 0 {
 		gaps = slices.DeleteFunc(slices.Clone(gaps), analyze.ListedGap.IsUnreadable)
 	}
-	notes = slices.Concat(notes, mistakeNotes(result), gapNotes(gaps))
+	notes = slices.Concat(notes, mistakeNotes(result, result.Mistakes()), gapNotes(gaps))
 	for _, absent := range report.MissingDocuments(&result.Result) {
 		notes = append(notes, captureNote{
 			kind:        undecidedNote,
@@ -103,19 +104,21 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	return notes
 }
 
-// mistakeNotes returns a note for each mistake in the exported files of result.
-func mistakeNotes(result *diagnosis.Result) (notes []captureNote) {
+// mistakeNotes returns a note for each place in the files of result that has one of the given
+// mistakes.
+func mistakeNotes(result *diagnosis.Result, mistakes documents.Mistakes) (notes []captureNote) {
 	counts := make(map[string]int)
-	for _, m := range result.Mistakes() {
+	for _, m := range mistakes.Occurrences() {
 		// The fingerprint omits the line number, so that it stays the same if earlier lines are edited.
-		fingerprint := "gap/" + report.FormatGapSource(analyze.ListedGap{Kind: m.Key, Source: m.Pos.File})
+		pos := m.Position()
+		fingerprint := "gap/" + report.FormatGapSource(analyze.ListedGap{Kind: escape.Sanitize(m.Key), Source: pos.File})
 		if counts[fingerprint]++; counts[fingerprint] > 1 {
 			fingerprint += fmt.Sprintf("/%d", counts[fingerprint])
 		}
-		message := m.Text + wording.If(m.IsUnknownValue, ". A newer Restate release may have written it")
+		message := m.Statement("") + wording.If(m.IsUnknownValue(), ". A newer Restate release may have written it")
 		notes = append(notes, captureNote{
-			kind: unreadableNote, fingerprint: fingerprint, name: fingerprint, severity: lint.Error, pos: m.Pos,
-			text: message + wording.If(result.Archive != "", " (in "+m.Pos.String()+")"),
+			kind: unreadableNote, fingerprint: fingerprint, name: fingerprint, severity: lint.Error, pos: pos,
+			text: message + wording.If(result.Archive != "", " (in "+pos.String()+")"),
 		})
 	}
 	return notes
@@ -135,7 +138,10 @@ func gapNotes(gaps []analyze.ListedGap) (notes []captureNote) {
 		if gap.Source == "" || report.IsExpectedGap(gap) {
 			continue
 		}
-		note := captureNote{fingerprint: fingerprint, pos: cmp.Or(gap.Pos, text.Position{File: gap.Source})}
+		note := captureNote{fingerprint: fingerprint, pos: text.Position{File: gap.Source}}
+		if gap.Mistake != nil {
+			note.pos, gap.Reason = gap.Mistake.Position(), gap.Mistake.Statement("")
+		}
 		if gap.IsUnreadable() {
 			note.kind = unreadableNote
 			note.name = fingerprint

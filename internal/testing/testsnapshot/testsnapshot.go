@@ -199,6 +199,6 @@ func (d *Dumper) WriteLog(log *snapshots.Log) {
 	}
 	for _, defect := range log.Defects {
 		at := log.ParamsPos(defect.Segment)
-		d.WriteLine("  defect in %d at %s %s: %s", defect.Segment, d.FormatPos(at), at.Pointer, defect.Reason)
+		d.WriteLine("  defect in %d at %s %s: %s", defect.Segment, d.FormatPos(at), at.Pointer, defect.Violations)
 	}
 }

@@ -57,7 +57,7 @@
 - run: describe --loglet 0_0 ../../../../snapshots/examples/removed-node/after
   edit: [{files: nodes_config.json, replace: '"name": "n3",', with: ''}]
   exit: [3]
-  says: ['N4 \(removed\)', 'N3 unreadable read-write', 'Warning: nodes_config.json: .*"name" is missing']
+  says: ['N4 \(removed\)', 'N3 unreadable read-write', 'Warning: \S*nodes_config.json:\d+:\d+: "name" is missing']
 
 # The log metadata is cut off, so any segment may need the node that lost its data.
 - run: check ../seals/unseen-logs-cut-off.tar.gz
@@ -138,7 +138,7 @@
 - run: describe --loglet 2_0 ../../../../snapshots/examples/removed-node/before
   edit: &renamed [{files: nodes_config.json, replace: '"(read-write|disabled)"', with: '"retired"'}]
   exit: [3]
-  says: ['The quorums are unknown', '"retired", which is not understood']
+  says: ['The quorums are unknown', '"retired", expected one of']
   json:
     loglet.quorums: null
 - run: check ../../../../snapshots/examples/removed-node/before

@@ -48,7 +48,7 @@
 - run: check ../exports/healthy-3node-1.7.12/metadata
   edit: [{files: bifrost_config.json, replace: '"kind": "replicated"', with: '"kind": "future"'}]
   exit: [3]
-  says: ['\nCHECK INCOMPLETE: bifrost_config.json has unknown values', '\(and in \d+ more places\)']
+  says: ['\nCHECK INCOMPLETE: bifrost_config.json has unknown values', 'and in \d+ more places\)']
 
 # N3 was started two seconds ago, and no disk is damaged.
 - run: whatif --without N1 node-starting.tar.gz
