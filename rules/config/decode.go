@@ -15,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"restate-lint/internal/safefile"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -39,12 +40,12 @@ type Mistake struct {
 // whole file.
 type Position struct{ Line, Column int }
 
-// Error returns "file:line:column: message", with control characters escaped. The position is
-// omitted if it is zero.
+// Error returns "file:line:column: message", with control characters escaped. A line or a
+// column that is zero is omitted.
 func (m *Mistake) Error() string {
 	position := ""
 	if m.Line > 0 {
-		position = fmt.Sprintf(":%d:%d", m.Line, m.Column)
+		position = fmt.Sprint(":", m.Line) + wording.If(m.Column > 0, fmt.Sprint(":", m.Column))
 	}
 	return escape.Sanitize(text.Untrusted(filepath.ToSlash(m.File)).String() + position + ": " + m.Message)
 }
