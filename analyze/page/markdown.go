@@ -50,6 +50,8 @@ func markdownBlock(b *Block) (lines []string) {
 			lines = append(lines, markdownStep("- ", b.LabelOf(i), step)...)
 		}
 		return lines
+	case CommandsBlock:
+		return fencedCodeBlock(strings.Join(b.Commands, "\n"))
 	case PlanBlock:
 		return markdownPlan(b.Plan, b.IsNested)
 	case EventsBlock:

@@ -35,6 +35,8 @@ type Options struct {
 	// it is set, the report on an export may leave out a plan that is not urgent, and print a summary
 	// and this command instead.
 	StepsCommand string
+	// OmitsExamples lists problems without their nodesets and positions, for a summary.
+	OmitsExamples bool
 	// IsReadLocally is set for output that is read on the machine where the command ran, and not
 	// posted elsewhere. Positions then include the path of the capture's directory even if it lies
 	// outside the working directory, so that the reader can open the files.
@@ -78,6 +80,7 @@ const (
 	StatusBlock    BlockKind = "facts"     // uses StatusRows
 	StepsBlock     BlockKind = "steps"     // steps without branches; uses Steps and InstructionLabel
 	PlanBlock      BlockKind = "plan"      // uses Plan
+	CommandsBlock  BlockKind = "commands"  // uses Commands; for text and Markdown only
 	EventsBlock    BlockKind = "events"    // uses Events
 )
 
@@ -98,6 +101,7 @@ type Block struct {
 	Plan             Plan
 	InstructionLabel string // precedes the instruction of each step; may be empty
 	Events           EventList
+	Commands         []string // shell commands, which the reader copies together
 
 	// Indent and LabelWidth are the block's indentation and the width of its label column, in
 	// terminal columns.

@@ -46,6 +46,8 @@ func (w *terminalWriter) writeBlock(b *Block) {
 			w.writePrecondition(prefix, preconditionOf(step))
 			w.writeStep(prefix, b.LabelOf(i), step)
 		}
+	case b.Kind == CommandsBlock:
+		w.writeLine(prefix + strings.Join(b.Commands, "\n"+prefix))
 	case b.Kind == PlanBlock:
 		w.writePlan(prefix, b.Plan)
 	case b.Kind == EventsBlock:

@@ -104,7 +104,7 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 	// A position without a line number is worth printing only if the reader has to edit that file.
 	isFileToEdit := first.Subject.IsSetting() && !first.ShowObserved
 	isWorthOpening := first.Pos.Line > 1 || isFileToEdit // FormatPos omits line 1
-	if !hasNodesets && first.Pos.File != "" && isWorthOpening {
+	if !hasNodesets && first.Pos.File != "" && isWorthOpening && !p.OmitsExamples {
 		p.AddIndented(p.indent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
 	}
 	if first.LacksCause() {

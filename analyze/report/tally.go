@@ -19,6 +19,8 @@ type Tally struct {
 	// the configuration file. The caller sets both.
 	Failures []analyze.CaptureFailure
 	Remarks  []analyze.ConfigNotice
+	// ConfigErrors fail the run whatever the captures show. The caller sets them.
+	ConfigErrors []ConfigError
 
 	problemsBySeverity [lint.Error + 1]int
 	partlySuppressed   int // the number of partly suppressed findings
