@@ -1,12 +1,16 @@
 package upgrade
 
 import (
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 )
 
@@ -32,8 +36,9 @@ func (r *Report) AsResult() *diagnosis.Result {
 		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Model: r.checked.Model,
 		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
 	}}
-	result.Capture = r.checked.Capture
+	result.Capture, result.Coverage.Unchecked = r.checked.Capture, r.checked.Coverage.Unchecked
 	result.Outcome = r.Outcome()
+	result.Decision = r.decision()
 	outcomes := map[string]analyze.RuleResult{
 		upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed},
 	}
@@ -53,4 +58,24 @@ func (r *Report) AsResult() *diagnosis.Result {
 	}
 	result.Problems = analyze.GroupProblems(result.Findings)
 	return result
+}
+
+// decision returns the value of diagnosis.Result.Decision: the headline of the text report, the
+// precautions and, for a "go", the preparations. It omits what the check command forbids, because
+// the verdict of that command has it.
+func (r *Report) decision() []string {
+	lines := []string{upgradeVerdict(r).String() + describeProgress(r)}
+	if r.Precautions != nil {
+		lines = append(lines, report.MeanwhileLabel+" Until "+r.Precautions.Until+":")
+		lines = append(lines, lists.Map(r.Precautions.Rules, func(rule page.Prose) string { return string(rule) })...)
+	}
+	before := r.preparations
+	end := slices.IndexFunc(r.Steps, func(step actions.Step) bool { return !isSentence(step) })
+	if before == nil && end > 0 {
+		before = r.Steps[:end] // the plan begins with the backup
+	}
+	if len(before) > 0 && r.Verdict == VerdictGo {
+		lines = append(lines, "Before: "+formatParagraph(before))
+	}
+	return lines
 }
