@@ -31,6 +31,17 @@ jobs:
           git diff --cached --quiet || git commit --message "captures: export prod"
           git push
           echo "commit=$(git rev-parse HEAD)" >> "$GITHUB_OUTPUT"
+      - name: Report a failure
+        if: failure()
+        run: |
+          echo "::error title=restate-lint::The export failed, so nothing was checked"
+          cat >> "$GITHUB_STEP_SUMMARY" <<'END'
+          # restate-lint failed: the export could not be taken or committed, so nothing was checked
+          The repository still has the earlier export. The log of the failed step has the reason. To try the export by hand, run:
+          ```sh
+          sh export-metadata.sh http://HOST:5122 captures/prod
+          ```
+          END
 
   # A push with the workflow's token starts no new run, so this run checks the export.
   check:
@@ -51,29 +62,8 @@ jobs:
           go-version-file: .restate-lint/go.mod
           cache-dependency-path: .restate-lint/go.sum
 
-      - name: Check the captures
-        uses: ./.restate-lint/.github/actions/check
-        with:
-          captures: captures/...
-          arguments: --fail-on=never # the golden files decide whether the job fails
-
-      - name: Compare captures with their golden files
-        id: golden
-        if: always()
+      - name: Compare the captures with their golden files
         uses: ./.restate-lint/.github/actions/check
         with:
           command: golden check
           captures: captures/...
-      # This accepts everything. If the check did not find a golden file, follow its advice instead.
-      - name: Save the changes to the golden files, for git apply
-        if: failure() && steps.golden.outputs.exit-code == '1'
-        run: |
-          "$RUNNER_TEMP/restate-lint/restate-lint" golden accept --force --allow-new-errors --prune captures/...
-          git add goldens
-          git diff --cached goldens > goldens.patch
-      - uses: actions/upload-artifact@v6
-        if: failure()
-        with:
-          name: goldens.patch
-          path: goldens.patch
-          if-no-files-found: ignore

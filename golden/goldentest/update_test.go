@@ -265,3 +265,34 @@ func TestRun_FailureHasWhatTheCommandHas(t *testing.T) {
 		})
 	}
 }
+
+// A test that fails for many captures would repeat their prohibitions, so it names a command
+// instead.
+func TestRun_NamesCommandForProhibitions(t *testing.T) {
+	for name, change := range map[string]func(*checkout){
+		"a node is removed": func(*checkout) {},
+		"the error is accepted": func(c *checkout) {
+			if output, passed := c.goTest("-update"); !passed {
+				c.t.Fatalf("the update fails:\n%s", output)
+			}
+		},
+		"the export is damaged": func(c *checkout) {
+			content, err := os.ReadFile(c.capture("staging/nodes_config.json"))
+			c.must(err)
+			c.write(c.capture("staging/nodes_config.json"), strings.Replace(string(content), `"location":`, `"location"`, 1))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCheckout(t, "captures")
+			c.export("removed-node-1.7.12/4-tombstone", "staging")
+			change(c)
+			output, _ := c.goTest("-test.v")
+			if want := "what not to do: restate-lint check --steps captures/staging"; !strings.Contains(unwrap(output), want) {
+				t.Errorf("the output lacks %q:\n%s", want, output)
+			}
+			if strings.Contains(output, "Meanwhile") {
+				t.Errorf("the output has the prohibitions, want only the command:\n%s", output)
+			}
+		})
+	}
+}

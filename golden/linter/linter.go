@@ -1,15 +1,19 @@
 package linter
 
 import (
+	"slices"
 	"sync"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // A Linter checks captures. It identifies each capture by its name, so the names must be unique.
@@ -74,11 +78,29 @@ func (l *Linter) CompareWithGolden(
 ) (*golden.Comparison, error) {
 	name := string(result.Name)
 	cfg := l.ConfigOf(name)
-	return store.CompareResult(&result.Result, redactions, golden.Config{
+	c, err := store.CompareResult(&result.Result, redactions, golden.Config{
 		Reconfigure: cfg.Suppressor.Apply,
 		IsRebuilt:   cfg.IsRebuilt(name),
 		Prohibition: result.Verdict.Forbidden(),
 	})
+	if c.Unchecked != nil {
+		c.RepeatsMistake = make(map[string]bool)
+		for f := range result.Unsuppressed {
+			c.RepeatsMistake[f.Fingerprint] = result.RepeatsMistake(f)
+		}
+	}
+	if c.Difference != nil {
+		return c, err
+	}
+	c.UncomparedErrors = lists.Filter(result.Problems, func(p *analyze.Problem) bool {
+		isAccepted := func(t golden.ToleratedError) bool { return t.Fingerprint == p.Causes[0].Fingerprint }
+		return p.Severity == lint.Error && !lists.All(p.Causes, result.RepeatsMistake) &&
+			!slices.ContainsFunc(c.ToleratedErrors, isAccepted)
+	})
+	_, _ = analyze.ResolvePositions(lists.Map(c.UncomparedErrors, func(p *analyze.Problem) *text.Position {
+		return &p.Causes[0].Pos
+	})) // the capture fails already, and an annotation can do without the line
+	return c, err
 }
 
 // A ReadError reports that a capture contains nothing that could be checked. Its fields hold the

@@ -5,21 +5,22 @@ import (
 
 	"restate-lint/analyze/page"
 	"restate-lint/golden"
+	"restate-lint/golden/checkreport"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
-// seriesChanges lets the text output of "golden check" print each change in a dated series only
+// seriesChanges lets "golden check" print each change in a dated series only
 // once. A dated series consists of captures whose names differ only in a date, such as daily
 // exports. Without this type, a change would be repeated for every later capture, since those
 // differ from the golden file too.
 type seriesChanges struct {
 	// latest maps the path of each golden file to the most recent comparison with that file.
 	latest map[string]*golden.Comparison
-	// further contains a second comparison, by name, for each capture whose predecessor differs from
-	// the same golden file. That comparison assumes that the earlier captures were accepted, so it
+	// further contains a second difference, by name, for each capture whose predecessor differs from
+	// the same golden file. That difference assumes that the earlier captures were accepted, so it
 	// contains only the changes that are new in this capture.
-	further map[string]*golden.Comparison
+	further map[string]*golden.Difference
 }
 
 // add records the next capture of a dated series. The argument stored compares the capture with the
@@ -34,25 +35,22 @@ func (s seriesChanges) add(stored, rebased *golden.Comparison, filter golden.Cha
 		d.Difference = new(*d.Difference)
 		d.ApplyFilter(filter)
 		d.Accepted, d.Current = nil, nil
-		s.further[stored.Capture] = &golden.Comparison{Capture: stored.Capture, Difference: &d}
+		s.further[stored.Capture] = &d
 	}
 	s.latest[stored.Golden] = stored
 }
 
-// format returns the changes of the given comparisons as formatChanges does, but omits the changes
-// that were already listed for an earlier capture of the same series. A closing paragraph for each
-// golden file counts the later captures that differ from it too.
-func (s seriesChanges) format(style page.Options, differing []*golden.Comparison) string {
+// formatSeriesChanges returns the changes of the given entries as formatChanges does, but omits the
+// changes that were already listed for an earlier capture of the same series. A closing paragraph
+// for each golden file counts the later captures that differ from it too.
+func formatSeriesChanges(style page.Options, differing []*checkreport.Entry) string {
 	var shown, later []*golden.Comparison
-	for _, c := range differing {
-		further := s.further[c.Capture]
-		if further == nil {
-			shown = append(shown, c)
-			continue
+	for _, e := range differing {
+		if e.Further != nil {
+			later = append(later, e.Comparison)
 		}
-		later = append(later, c)
-		if further.HasChanges() {
-			shown = append(shown, further)
+		if d := e.Changes(); d != nil {
+			shown = append(shown, &golden.Comparison{Capture: e.Capture, Difference: d})
 		}
 	}
 	text := formatChanges(style, shown...)

@@ -2,15 +2,19 @@ package commands
 
 import (
 	"cmp"
+	"errors"
+	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/report"
 	"restate-lint/golden/linter"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -66,10 +70,31 @@ func (inv *invocation) configureAll(l *linter.Linter, captures []load.CaptureRef
 			errs = multierror.Append(errs, usageErrorf("%v", err))
 		case !isReported[cfg.Path]:
 			isReported[cfg.Path] = true
+			inv.recordConfigErrors(err)
 			errs = multierror.Append(errs, usageErrorf("%s", err.Error())) // one line for each mistake
 		}
 	}
 	return cmp.Or(errs.ErrorOrNil(), selectionErr)
+}
+
+// recordConfigErrors adds each error in err, which may be nil, to inv.configErrors.
+func (inv *invocation) recordConfigErrors(err error) {
+	for _, err := range splitErrors(err) {
+		recorded := report.ConfigError{Message: escape.Sanitize(err.Error())}
+		if m, ok := errors.AsType[*config.Mistake](err); ok {
+			file := text.Untrusted(filepath.ToSlash(m.File))
+			recorded.Pos = text.Position{File: file, Line: int64(m.Line), Column: int64(m.Column)}
+		}
+		inv.configErrors = append(inv.configErrors, recorded)
+	}
+}
+
+// checkScopes returns a usage error for each suppression that applies to several clusters, and
+// records these errors for the report. otherClusters is as for config.Resolver.CheckScopes.
+func (l *commandLinter) checkScopes(otherClusters func() []string) error {
+	err := l.Configs.CheckScopes(otherClusters)
+	l.inv.recordConfigErrors(err)
+	return usageErrors("", err)
 }
 
 // reportBundledConfigs prints a warning for each configuration file inside a capture's directory.

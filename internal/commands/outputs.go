@@ -329,6 +329,7 @@ func (r *reportWriter) writeResult(result *diagnosis.Result) {
 
 func (r *reportWriter) finish() {
 	analyze.SortFailures(r.Failures)
+	r.ConfigErrors = r.inv.configErrors
 	for _, printer := range r.printers {
 		r.inv.reportIOError(printer.End(&r.Tally))
 	}

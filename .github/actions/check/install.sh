@@ -2,10 +2,7 @@
 # repository, or builds the action's own source if $VERSION is empty.
 set -euo pipefail
 
-fail() {
-  printf '::error title=restate-lint::%s\n' "$1"
-  exit 2
-}
+. "$ACTION/fail.sh"
 
 to=$RUNNER_TEMP/restate-lint
 mkdir -p "$to"
@@ -16,7 +13,8 @@ if [ -z "$VERSION" ]; then
   case ${ACTION_REF:=} in
     *[!A-Za-z0-9._/-]*) ACTION_REF= ;;
   esac
-  CGO_ENABLED=0 go build -C "$ACTION/../../.." -trimpath -ldflags "-X restate-lint/internal/commands.commit=$ACTION_REF" -o "$to/" .
+  CGO_ENABLED=0 go build -C "$ACTION/../../.." -trimpath -ldflags "-X restate-lint/internal/commands.commit=$ACTION_REF" -o "$to/" . ||
+    fail "restate-lint could not be built: see the job log"
   exit
 fi
 

@@ -1,10 +1,7 @@
 # Runs restate-lint. Findings become workflow annotations, a job summary and, optionally, SARIF.
 set -euo pipefail
 
-fail() {
-  printf '::error title=restate-lint::%s\n' "$1"
-  exit 2
-}
+. "$ACTION/fail.sh"
 
 # lines TEXT reads the non-empty lines of TEXT into the array "list".
 lines() {
@@ -43,14 +40,21 @@ case $COMMAND in
 esac
 
 code=0
-"$RUNNER_TEMP/restate-lint/restate-lint" "${command[@]}" ${arguments[@]+"${arguments[@]}"} -- "${captures[@]}" || code=$?
+"$RUNNER_TEMP/restate-lint/restate-lint" "${command[@]}" ${arguments[@]+"${arguments[@]}"} -- "${captures[@]}" 2>"$page.err" || code=$?
+cat "$page.err" >&2
+
+# A wrong argument or a crash leaves no report, but only an error message.
+if [ "$code" != 0 ] && [ ! -s "$page" ]; then
+  message=$(head -n 20 "$page.err")
+  report_failure "${message:-restate-lint exited with $code}"
+fi
 
 # GitHub limits a job summary to 1 MiB.
 if [ -f "$page" ]; then
   if [ "$(wc -c <"$page")" -le 1000000 ]; then
     cat "$page" >>"$GITHUB_STEP_SUMMARY"
   else
-    echo "The restate-lint report is too large for a job summary. See the job log." >>"$GITHUB_STEP_SUMMARY"
+    { head -n 1 "$page" && printf '\nThe report is too large for a job summary. See the job log.\n'; } >>"$GITHUB_STEP_SUMMARY"
   fi
 fi
 echo "exit-code=$code" >>"$GITHUB_OUTPUT"

@@ -4,15 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // githubFormat writes a workflow annotation for each problem. The most severe problems of all
@@ -22,26 +26,35 @@ var githubFormat = Format{
 	Usage:       "annotations, for the log of a GitHub workflow",
 	makePrinter: collectingPrinter(githubLines, writeGitHub),
 	WriteGolden: writeGoldenGitHub,
+
+	ShowsConfigErrors: true,
 }
 
+// A githubLine is an annotation, or a plain line of the log about a capture.
 type githubLine struct {
-	severity lint.Severity // 0 for a plain log line that is not an annotation
-	urgency  int           // orders annotations of equal severity; higher comes first
-	text     string
+	// severity is that of the problem, and 0 for a plain line. It decides the order.
+	severity lint.Severity
+	// urgency orders the annotations of equal severity; higher comes first.
+	urgency int
+	// level is the severity that GitHub shows. Only something that fails the job is an error.
+	level lint.Severity
+	// location is a result of githubLocation, or empty.
+	location, title string
+	// message has one entry for each line. A plain line has only one.
+	message []string
 }
 
-// githubUrgencies orders annotations of equal severity by the kind of their note, the highest
-// number first. GitHub shows only ten annotations of each severity, and the read errors of one
-// truncated archive could use up all ten. So the cluster status and outages rank above read errors.
-var githubUrgencies = map[noteKind]int{
-	statusNote:     outageUrgency + 1,
-	unreadableNote: 1,
-	notCheckedNote: 1,
-	failedNote:     1,
-	ruleCrashNote:  1,
-}
+// The values of githubLine.urgency. Other annotations have 0. Mistakes follow the problems, because
+// those of one careless edit could use up all ten annotations.
+const (
+	mistakeUrgency = iota + 1
+	problemUrgency
+	outageUrgency
+	decisionUrgency
+)
 
-const outageUrgency = 2
+// maxAnnotationBytes is the length up to which an annotation can be read at a glance.
+const maxAnnotationBytes = 600
 
 var githubCommands = [...]string{lint.Error: "error", lint.Warning: "warning", lint.Note: "notice"}
 
@@ -52,65 +65,164 @@ var (
 	githubPropertyEscaper = strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C")
 )
 
-// githubCommand returns a workflow command with a message of one or more lines. location is empty,
-// or escaped location properties with a trailing comma.
-func githubCommand(name, location, title string, lines ...string) string {
-	return "::" + name + " " + location + "title=" + githubPropertyEscaper.Replace(title) + "::" +
-		githubMessageEscaper.Replace(strings.Join(lines, "\n")) + "\n"
+// String returns the line as it is written to the log. If a message is too long, its last lines go
+// into a further annotation, because they hold prohibitions and must not be dropped. That
+// annotation is never an error, so that it takes no room from other problems.
+func (l githubLine) String() string {
+	if l.severity == 0 {
+		return "capture " + l.message[0] + "\n"
+	}
+	rest := ""
+	for i := 1; i < len(l.message); i++ {
+		if len(strings.Join(l.message[:i+1], "\n")) > maxAnnotationBytes {
+			rest = githubLine{l.severity, 0, min(l.level, lint.Warning), l.location, l.title, l.message[i:]}.String()
+			l.message = l.message[:i]
+		}
+	}
+	return "::" + githubCommands[l.level] + " " + l.location + "title=" + githubPropertyEscaper.Replace(l.title) + "::" +
+		githubMessageEscaper.Replace(strings.Join(l.message, "\n")) + "\n" + rest
 }
 
-// githubLocation returns the location argument of githubCommand for a position in result.
+// newAnnotation returns an annotation of one line at a position in result, whose level is its
+// severity.
+func newAnnotation(result *diagnosis.Result, severity lint.Severity, at text.Position, title, message string) githubLine {
+	return githubLine{severity, 0, severity, githubLocation(result, at), title, []string{message}}
+}
+
+func worstAnnotationFirst(a, b githubLine) int {
+	return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
+}
+
+// githubLocation returns the escaped properties of an annotation at a position in result, with a
+// trailing comma, or "" if no file is known.
 func githubLocation(result *diagnosis.Result, at text.Position) string {
 	location := ""
 	if at.File != "" || result.Archive != "" {
 		location = "file=" + githubPropertyEscaper.Replace(reportedPath(result, at.File)) + ","
 	}
 	if line, column := reportedLine(result, at); line > 0 {
-		location += fmt.Sprintf("line=%d,col=%d,", line, column)
+		location += fmt.Sprintf("line=%d,col=%d,", line, max(column, 1))
 	}
 	return location
 }
 
-// githubLines returns the lines that one capture adds to the log of a GitHub workflow. There is one
-// for each visible problem, and one for each captureNote, except that rules which lacked input are
-// normally not listed (see listsUndecidedRules).
-func githubLines(options Options, result *diagnosis.Result, notes []captureNote) (all []githubLine) {
-	annotate := func(severity lint.Severity, urgency int, at text.Position, title string, lines ...string) {
-		command := githubCommand(githubCommands[severity], githubLocation(result, at), title, lines...)
-		all = append(all, githubLine{severity, urgency, command})
-	}
+// githubLines returns the lines that one capture adds to the log of a GitHub workflow: an
+// annotation for each visible problem and for each mistake. The other notes are annotations only if
+// these do not already report the same. Rules that lacked input are normally not listed (see
+// listsUndecidedRules).
+func githubLines(options Options, result *diagnosis.Result, notes []captureNote) []githubLine {
+	problems := lists.Filter(report.VisibleProblems(options.Text, &result.Result), func(p *analyze.Problem) bool {
+		return !lists.All(p.Causes, result.RepeatsMistake)
+	})
+	all := annotateCapture(result, problems, notes)
+	hasMistakes := slices.ContainsFunc(all, isAboutMistake)
+	var status *captureNote // nil if no rule was run
 	for _, n := range notes {
-		if n.kind == undecidedNote && n.severity == 0 && !listsUndecidedRules(options) {
-			continue
-		}
-		message := result.Name.String() + ": " + n.text
-		if n.severity == 0 {
-			all = append(all, githubLine{text: "capture " + message + "\n"})
-		} else {
-			annotate(n.severity, githubUrgencies[n.kind], n.pos, n.kind.title(), message)
+		switch {
+		case n.kind == statusNote:
+			status = &n
+		case n.kind == unreadableNote, n.kind == decisionNote, n.kind == undecidedNote && !listsUndecidedRules(options):
+		case n.kind == notCheckedNote && hasMistakes:
+		default:
+			all = append(all, newAnnotation(result, n.severity, n.pos, n.kind.title(), result.Name.String()+": "+n.text))
 		}
 	}
-	for _, problem := range report.VisibleProblems(options.Text, &result.Result) {
-		cause := problem.Causes[0]
-		urgency := 0
-		if problem.Outage {
-			urgency = outageUrgency
+	if status != nil {
+		all = addStatus(all, result, status)
+	}
+	if result.Decision != nil {
+		level := map[bool]lint.Severity{true: lint.Note, false: lint.Error}[result.Outcome.State == outcome.Passed]
+		all = append(all, githubLine{lint.Error, decisionUrgency, level, "", decisionNote.title(), result.Decision})
+	}
+	for i := range all {
+		if result.Outcome.State == outcome.Passed {
+			all[i].level = min(all[i].level, lint.Warning)
 		}
-		title := problem.Title
-		// Use only the first cause's title, because the other mistakes have their own annotations.
-		if lists.All(problem.Causes, result.RepeatsMistake) {
-			title = cause.Title
-		}
-		lines := []string{title + archivePosSuffix(result, cause)}
-		for _, detail := range report.FindingDetails(cause) {
-			lines = append(lines, detail[0]+": "+detail[1])
-		}
-		for _, line := range report.EffectLines(problem) {
-			lines = append(lines, "effect: "+line)
-		}
-		annotate(problem.Severity, urgency, cause.Pos, cause.Rule, lines...)
 	}
 	return all
+}
+
+// addStatus returns the given lines with the status of the cluster. Its label and its prohibitions
+// join the worst annotation. Only a status that is worse than all of them gets one of its own.
+func addStatus(lines []githubLine, result *diagnosis.Result, status *captureNote) []githubLine {
+	name, verdict := result.Name.String()+": ", result.Verdict
+	slices.SortStableFunc(lines, worstAnnotationFirst)
+	if len(lines) > 0 && lines[0].severity >= max(status.severity, lint.Note) {
+		addVerdict(&lines[0], name+verdict.Label, verdict.Forbidden())
+	} else if status.severity > 0 {
+		own := newAnnotation(result, status.severity, status.pos, "health", name+verdict.WithoutProhibition().WithCaveats())
+		own.urgency = outageUrgency
+		addVerdict(&own, "", verdict.Forbidden())
+		return append(lines, own)
+	}
+	if result.Decision != nil { // "no problems found" would read like the verdict on the change
+		return lines
+	}
+	return append(lines, githubLine{message: []string{name + status.text}})
+}
+
+func isAboutMistake(l githubLine) bool { return l.urgency == mistakeUrgency }
+
+// annotateCapture returns an annotation for each of the given problems, and for each mistake in the
+// files of the capture, the worst first. A repeated mistake has one annotation. Of result, it needs
+// only the name, the location, the criteria, the coverage and the outcome.
+func annotateCapture(result *diagnosis.Result, problems []*analyze.Problem, notes []captureNote) (all []githubLine) {
+	for _, problem := range problems {
+		cause := problem.Causes[0]
+		title := escape.Sanitize(problem.Title + archivePosSuffix(result, cause))
+		line := newAnnotation(result, problem.Severity, cause.Pos, cause.Rule, title)
+		line.urgency, line.level = problemUrgency, min(line.level, lint.Warning)
+		if problem.Outage {
+			line.urgency = outageUrgency
+		}
+		if result.Criteria.Fails(problem.Severity) {
+			line.level = lint.Error
+		}
+		all = append(all, line)
+	}
+	addMistake := func(at text.Position, description string) {
+		message := result.Name.String() + ": " + wording.If(!result.Outcome.IsComplete(), "not checked: ") + description
+		all = append(all, newAnnotation(result, lint.Error, at, unreadableNote.title(), message))
+		all[len(all)-1].urgency = mistakeUrgency
+	}
+	if unchecked := result.Coverage.Unchecked; unchecked != nil && len(unchecked.Mistakes) > 0 {
+		notes = nil // which would have each repetition of a mistake
+		for _, m := range unchecked.Mistakes {
+			addMistake(m.Position(), m.Describe("")+suspectNewerRelease(m))
+		}
+	}
+	for _, n := range notes {
+		if n.kind == unreadableNote {
+			addMistake(n.pos, n.text)
+		}
+	}
+	slices.SortStableFunc(all, worstAnnotationFirst)
+	return all
+}
+
+// addVerdict appends what concerns a whole capture to its worst annotation: a line with its state,
+// and the prohibitions. Either may be empty.
+func addVerdict(worst *githubLine, state, forbidden string) {
+	meanwhile := wording.If(forbidden != "", report.MeanwhileLabel+" "+escape.Sanitize(forbidden))
+	worst.message = append(worst.message, lists.Without([]string{state, meanwhile}, []string{""})...)
+}
+
+// formatAnnotations returns the workflow commands for the errors in configuration files, followed
+// by the given lines, the worst first.
+func formatAnnotations(configErrors []report.ConfigError, lines []githubLine) string {
+	var out strings.Builder
+	for _, e := range configErrors {
+		if !filepath.IsLocal(string(e.Pos.File)) {
+			e.Pos = text.Position{}
+		}
+		file := &diagnosis.Result{Result: analyze.Result{Name: e.Pos.File}}
+		out.WriteString(newAnnotation(file, lint.Error, e.Pos, "configuration", e.Message).String())
+	}
+	slices.SortStableFunc(lines, worstAnnotationFirst)
+	for _, line := range lines {
+		out.WriteString(line.String())
+	}
+	return out.String()
 }
 
 // listsUndecidedRules reports whether the job's log should list each rule that lacked input. By
@@ -121,21 +233,10 @@ func listsUndecidedRules(options Options) bool {
 
 // writeGitHub writes the annotations by descending severity, followed by a summary line.
 func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report.Tally) error {
-	slices.SortStableFunc(lines, func(a, b githubLine) int {
-		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
-	})
 	var out strings.Builder
-	for _, line := range lines {
-		out.WriteString(line.text)
-	}
+	out.WriteString(formatAnnotations(total.ConfigErrors, lines))
 	for _, remark := range total.Remarks {
 		fmt.Fprintf(&out, "configuration %s\n", remark)
-	}
-	if total.Undecided > 0 {
-		noun := wording.Plural(total.Captures, "rule", "check")
-		notice := wording.CountWithVerb(total.Undecided, noun, "needs", "need") +
-			" more input" + wording.If(!listsUndecidedRules(options), ": --all lists them")
-		out.WriteString(githubCommand("notice", "", "restate-lint", notice))
 	}
 	if total.Captures > 0 {
 		fmt.Fprintf(&out, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),

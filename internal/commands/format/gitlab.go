@@ -71,8 +71,7 @@ func gitlabIssues(_ Options, result *diagnosis.Result, notes []captureNote) (iss
 		for _, f := range problem.Causes {
 			parts := []string{report.FindingParagraph(f) + archivePosSuffix(result, f)}
 			parts = append(parts, report.EffectLines(problem)...)
-			description := appendStep(strings.Join(parts, "; effect: "), firstStepText(f.Steps))
-			add(f.Rule, f.Fingerprint, severity, findingPos(result, f), description)
+			add(f.Rule, f.Fingerprint, severity, findingPos(result, f), strings.Join(parts, "; effect: "))
 		}
 	}
 	return issues

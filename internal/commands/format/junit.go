@@ -64,6 +64,8 @@ func newJUnitSuite(result *diagnosis.Result, notes []captureNote) junitSuite {
 			test.Failure = &junitProblem{note.kind.title(), note.text, junitText{note.text}}
 		case note.kind == ruleCrashNote, note.kind == undecidedNote:
 			continue // reported by the rule's own test case
+		case note.kind == decisionNote:
+			test.Out = &junitText{note.text}
 		case note.kind == gapNote, result.Health.Service == health.ServiceUnknown && note.severity > 0:
 			test.Skipped = &junitProblem{Message: note.text}
 		case result.HasFailingOutage():

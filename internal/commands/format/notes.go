@@ -24,6 +24,7 @@ type noteKind string
 
 const (
 	statusNote     noteKind = "health"
+	decisionNote   noteKind = "decision"
 	ruleCrashNote  noteKind = "crashed"
 	notCheckedNote noteKind = "not-checked"
 	failedNote     noteKind = "failed"
@@ -63,9 +64,9 @@ func (n captureNote) isResult(result *diagnosis.Result) bool {
 }
 
 // captureNotes returns what CI formats report about a capture apart from its findings. The first
-// note is the verdict on the cluster's status. The following ones cover why the capture failed or
-// was not checked (see outcomeNotes), crashed rules, missing or unreadable documents, and the rules
-// that lacked a document.
+// note is the verdict on the cluster's status. The following ones cover the decision of a gate, why
+// the capture failed or was not checked (see outcomeNotes), crashed rules, missing or unreadable
+// documents, and the rules that lacked a document.
 func captureNotes(result *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(result.Health)
@@ -74,8 +75,13 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	}
 	legend := report.Legend(page.Options{}, result.NodeNames, report.InvolvedNodes(&result.Result))
 	verdict := appendStep(result.Verdict.WithCaveats(), wording.If(result.Verdict.Severity > 0, legend))
-	verdict = appendStep(verdict, firstStepText(result.Steps))
 	notes := []captureNote{{kind: statusNote, fingerprint: "health", name: "health", severity: severity, text: verdict}}
+	if result.Decision != nil {
+		notes = append(notes, captureNote{
+			kind: decisionNote, fingerprint: "decision", name: "decision", severity: lint.Note,
+			text: strings.Join(result.Decision, " "),
+		})
+	}
 	notes = append(notes, outcomeNotes(result)...)
 	for _, rule := range result.RuleResults {
 		if rule.State == analyze.Crashed {
@@ -115,13 +121,18 @@ func mistakeNotes(result *diagnosis.Result, mistakes documents.Mistakes) (notes 
 		if counts[fingerprint]++; counts[fingerprint] > 1 {
 			fingerprint += fmt.Sprintf("/%d", counts[fingerprint])
 		}
-		message := m.Statement("") + wording.If(m.IsUnknownValue(), ". A newer Restate release may have written it")
+		message := m.Statement("") + suspectNewerRelease(m)
 		notes = append(notes, captureNote{
 			kind: unreadableNote, fingerprint: fingerprint, name: fingerprint, severity: lint.Error, pos: pos,
 			text: message + wording.If(result.Archive != "", " (in "+pos.String()+")"),
 		})
 	}
 	return notes
+}
+
+// suspectNewerRelease returns a sentence to append to the description of an unknown value, or "".
+func suspectNewerRelease(m documents.Gap) string {
+	return wording.If(m.IsUnknownValue(), ". A newer Restate release may have written it")
 }
 
 // gapNotes returns a note for each document that a file of the capture should supply, but that is

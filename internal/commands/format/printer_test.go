@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -78,7 +79,7 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 			p := f.NewPrinter(&out, format.Options{Tool: input.Tool, Rules: documentedRules})
 			func() {
 				defer func() {
-					if recover() == nil && f.Name != "junit" && f.Name != "gitlab" {
+					if recover() == nil && !slices.Contains([]string{"junit", "gitlab", "github"}, f.Name) {
 						t.Error("Result() returned for an invalid severity, want a panic")
 					}
 				}()

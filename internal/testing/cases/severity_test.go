@@ -79,7 +79,8 @@ func checkSeverityIsTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
 	for _, output := range format.Formats() {
 		printed := reportWithSeverities(t, r, output.Name)
 		for _, f := range causes {
-			if output.Name == "line" && r.RepeatsMistake(&f) { // each mistake has a line of its own instead
+			// Each mistake has a line of its own instead.
+			if (output.Name == "line" || output.Name == "github") && r.RepeatsMistake(&f) {
 				f.Rule, f.Severity = "unreadable", lint.Error
 			}
 			if !severityReaders[output.Name](printed, &f) {

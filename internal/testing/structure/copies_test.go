@@ -9,7 +9,7 @@ import (
 
 // maxCopies is the number of packages that "go test ./..." may compile again for the tests of
 // another package. Lower it when a copy goes away.
-const maxCopies = 9
+const maxCopies = 10
 
 // If a folder has a white-box test, Go compiles again every package that lies between the folder's
 // black-box tests and the package itself.

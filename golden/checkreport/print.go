@@ -1,0 +1,165 @@
+package checkreport
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/analyze/statediff"
+	"restate-lint/golden"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
+)
+
+// AddTo adds the whole report to p, for the reviewer of a pull request: the result, the failures,
+// the tolerated errors, and the way to go on. It adds nothing if the run passes and there is
+// nothing to tell.
+func (r *Report) AddTo(p *page.Page) {
+	entries := slices.Concat(r.Failures(), r.Tolerated())
+	if len(entries)+len(r.ConfigErrors)+len(r.Remarks)+len(r.Next) > 0 {
+		report.AddJobHeadline(p, r.Passes(), r.headline(), r.ConfigErrors)
+	}
+	AddEntries(p, entries)
+	remarks := lists.Map(r.Remarks, func(n analyze.ConfigNotice) string { return escape.Sanitize(n.String()) })
+	p.AddListSection("Configuration notices", p.TruncateList(remarks, report.MaxGapsShown))
+	r.AddNext(p)
+}
+
+// maxHeadingBytes limits the title in a heading. A longer title becomes a paragraph.
+const maxHeadingBytes = 100
+
+// AddEntries adds a section with the title, the details and the prohibitions of each entry. Entries
+// whose sections would be equal share one, as after the same change to many clusters.
+func AddEntries(p *page.Page, entries []*Entry) {
+	content := func(e *Entry) string {
+		return e.Title() + e.Forbidden + p.Render(page.Answer{BuildPage: e.AddDetails})
+	}
+	for _, same := range lists.GroupBy(entries, content) {
+		if len(p.Blocks) > 0 {
+			p.AddBlankLine()
+		}
+		if title := same[0].Title(); len(title) <= maxHeadingBytes {
+			p.AddHeading(2, nameOrCount(same), ": ", title)
+		} else {
+			p.AddHeading(2, nameOrCount(same))
+			p.AddLine(title)
+		}
+		if len(same) > maxNamesInHeading {
+			p.AddLine("in ", wording.JoinAnd(lists.Map(same, (*Entry).Name)))
+		}
+		same[0].AddDetails(p)
+		report.AddMeanwhileParagraph(p, wording.If(!same[0].IsRepeat(), escape.Sanitize(same[0].Forbidden)))
+	}
+}
+
+// AddNext adds a section with the way to go on, if there is any. It omits the kinds Review and
+// Orphan, because the entries already show what these would.
+func (r *Report) AddNext(p *page.Page) {
+	next := lists.Filter(r.Next, func(a Advice) bool { return a.Kind != Review && a.Kind != Orphan })
+	if len(next) > 0 {
+		p.AddBlankLine()
+		p.AddHeading(2, "Next")
+	}
+	isCommand := func(line string) bool { return strings.HasPrefix(line, " ") }
+	for _, advice := range next {
+		lines := strings.Split(advice.Text+wording.If(advice.CommandLine != "", "\n  "+advice.CommandLine), "\n")
+		for _, run := range lists.Runs(lines, func(a, b string) bool { return isCommand(a) && isCommand(b) }) {
+			trimmed := lists.Map(run, func(line string) string { return escape.Sanitize(strings.TrimSpace(line)) })
+			if isCommand(run[0]) {
+				p.AddBlock(page.Block{Kind: page.CommandsBlock, Indent: 2, Commands: trimmed})
+			} else {
+				p.AddLine(trimmed[0])
+			}
+		}
+	}
+}
+
+// Title returns a clause that says what the comparison found, such as "no golden file". It is safe
+// to print.
+func (e *Entry) Title() string {
+	switch o := e.Outcome(); {
+	case o.State == outcome.Passed:
+		suppressed, accepted := lists.Split(e.ToleratedErrors, func(t golden.ToleratedError) bool { return t.IsSuppressed })
+		return cmp.Or(wording.JoinNonEmpty(", ",
+			wording.If(len(accepted) > 0, wording.Count(len(accepted), "accepted error")),
+			wording.If(len(suppressed) > 0, wording.Count(len(suppressed), "suppressed error")),
+		), "passes, but has a prohibition")
+	case len(e.Mistakes()) > 0 && e.Difference != nil:
+		return e.Summary() + "; not checked: the input has " + e.Mistakes().FormatCount()
+	case len(e.Mistakes()) > 0:
+		return "not checked: the input has " + e.Mistakes().FormatCount()
+	case o.State == outcome.NotChecked:
+		return escape.Sanitize(o.String())
+	case e.IsRepeat():
+		return "the same differences as before in the series"
+	case e.Further != nil && e.Unchecked == nil:
+		return e.Further.Summary()
+	case e.MayHaveMoved && e.State == golden.Missing:
+		return escape.Sanitize(o.Reason) + ". Was the capture renamed?"
+	default:
+		return escape.Sanitize(o.Reason)
+	}
+}
+
+// AddDetails adds the mistakes and the differences of the entry, and those of its accepted and
+// suppressed errors that are not among the differences. The caller must print e.Forbidden, or name
+// the command that prints it.
+func (e *Entry) AddDetails(p *page.Page) {
+	if e.IsRepeat() {
+		return
+	}
+	for _, line := range p.TruncateList(e.Mistakes().Describe(p.ShownDir(e.Location.Dir)), analyze.MaxMistakesShown) {
+		p.AddItem(2, 0, "", line)
+	}
+	e.AddUncomparedErrors(p)
+	unchanged := e.ToleratedErrors
+	if d := e.Changes(); d != nil {
+		changes := *d.Difference
+		changes.Prohibition = ""
+		statediff.Printable(&changes).BuildPage(p)
+		unchanged = lists.Filter(unchanged, func(t golden.ToleratedError) bool {
+			isSame := func(c statediff.FindingChange) bool { return c.Fingerprint == t.Fingerprint }
+			return !slices.ContainsFunc(d.Findings, isSame)
+		})
+	}
+	if len(unchanged) > 0 && e.State != golden.Matching {
+		p.AddSection("Accepted or suppressed errors")
+	}
+	for _, t := range unchanged {
+		addError(p, t.Title+wording.If(t.IsSuppressed, " (suppressed)"), t.Rule)
+	}
+}
+
+// AddUncomparedErrors lists e.UncomparedErrors, so that a mistake in a file does not hide them.
+func (e *Entry) AddUncomparedErrors(p *page.Page) {
+	for _, problem := range e.UncomparedErrors {
+		addError(p, problem.Title, problem.Rule())
+	}
+}
+
+func addError(p *page.Page, title, rule string) {
+	report.AddSeverityItem(p, page.Red, lint.Error, escape.Sanitize(title), report.RuleTag(&lint.Finding{Rule: rule}))
+}
+
+// NewProblems returns the errors and warnings among the Changes that are new or more severe than
+// before, the most severe first, except for those that repeat a mistake. Without any Changes, it
+// returns e.UncomparedErrors.
+func (e *Entry) NewProblems() []*analyze.Problem {
+	d := e.Changes()
+	if d == nil {
+		return e.UncomparedErrors
+	}
+	var findings []lint.Finding
+	for _, c := range d.Findings {
+		if c.IsRegression() && c.Finding != nil && !e.RepeatsMistake[c.Fingerprint] {
+			findings = append(findings, *c.Finding)
+		}
+	}
+	return lists.Filter(analyze.GroupProblems(findings), func(p *analyze.Problem) bool { return p.Severity > lint.Note })
+}

@@ -1,0 +1,130 @@
+package checkreport_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/analyze/statediff"
+	"restate-lint/golden"
+	"restate-lint/golden/checkreport"
+	"restate-lint/golden/lookup"
+	"restate-lint/internal/lists"
+)
+
+const ban = "Keep all disks."
+
+func matching(name string) *golden.Comparison {
+	difference := &golden.Difference{Difference: new(statediff.Difference)}
+	return &golden.Comparison{Capture: name, State: golden.Matching, Difference: difference}
+}
+
+func withAcceptedError(name string) *golden.Comparison {
+	c := matching(name)
+	c.AcceptedErrors, c.ToleratedErrors, c.Forbidden = 1, []golden.ToleratedError{{Rule: "r", Title: "N4 is gone"}}, ban
+	return c
+}
+
+func withNewFinding(name string, severity lint.Severity) *golden.Comparison {
+	c := matching(name)
+	finding := &lint.Finding{Rule: "r", Fingerprint: "r@cluster", Severity: severity, Title: "Something is wrong"}
+	c.State, c.Findings = golden.Different, []statediff.FindingChange{{Kind: statediff.FindingNew, Record: statediff.RecordOf(finding)}}
+	return c
+}
+
+func unreadable(name string) *golden.Comparison {
+	return golden.UncheckedComparison(name, outcome.Unchecked(outcome.Unreadable, "empty"))
+}
+
+func forbidding(c *golden.Comparison) *golden.Comparison {
+	c.Forbidden = ban
+	return c
+}
+
+func newReport(compared ...*golden.Comparison) *checkreport.Report {
+	return checkreport.New(compared, lookup.Orphans{}, nil)
+}
+
+func markdown(r *checkreport.Report) string {
+	p := new(page.Page)
+	r.AddTo(p)
+	return string(page.RenderMarkdown(p))
+}
+
+func TestReport_Headline_Decisions(t *testing.T) {
+	misconfigured := newReport(matching("a"))
+	misconfigured.ConfigErrors = []report.ConfigError{{Message: "wrong"}}
+	withNotice := newReport(matching("a"))
+	withNotice.Remarks = []analyze.ConfigNotice{{File: "f", Message: "unused"}}
+	for name, test := range map[string]struct {
+		report *checkreport.Report
+		want   string
+	}{
+		"all captures match": {newReport(matching("a")), ""},
+		"an error is accepted": {
+			newReport(withAcceptedError("a")), "passed: 1 capture matches its golden file; 1 accepted error remains",
+		},
+		"a suppression is unused":    {withNotice, "passed: 1 capture matches its golden file"},
+		"a note is new":              {newReport(withNewFinding("a", lint.Note)), "failed: a differs from its golden file"},
+		"a capture is unreadable":    {newReport(matching("a"), unreadable("b")), "failed: b could not be compared"},
+		"the configuration is wrong": {misconfigured, "failed: the configuration has a mistake"},
+		"a capture has vanished":     {checkreport.New(nil, lookup.Orphans{Names: []string{"a"}}, nil), "failed: a no longer exists"},
+		"three captures are unreadable": {
+			newReport(unreadable("a"), unreadable("b"), unreadable("c")), "failed: 3 captures could not be compared",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			headline, _, _ := strings.Cut(markdown(test.report), "\n")
+			if got := strings.TrimPrefix(headline, "# restate-lint "); got != test.want {
+				t.Errorf("the headline is %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestReport_Prohibition_Decisions(t *testing.T) {
+	for name, test := range map[string]struct {
+		report *checkreport.Report
+		want   int
+	}{
+		"the error is accepted":            {newReport(withAcceptedError("a")), 1},
+		"the rule of the error is off":     {newReport(forbidding(matching("a"))), 1},
+		"the export is damaged":            {newReport(forbidding(unreadable("a"))), 1},
+		"the error is new":                 {newReport(forbidding(withNewFinding("a", lint.Error))), 1},
+		"another capture fails":            {newReport(withAcceptedError("a"), unreadable("b")), 1},
+		"the next day is repaired":         {newReport(withAcceptedError("a-2026-12-01"), matching("a-2026-12-02")), 0},
+		"the next day is unreadable":       {newReport(withAcceptedError("a-2026-12-01"), unreadable("a-2026-12-02")), 1},
+		"the next day is another cluster":  {newReport(withAcceptedError("a-2026-12-01"), matching("b-2026-12-02")), 1},
+		"two clusters have the same error": {newReport(withAcceptedError("a"), withAcceptedError("b")), 1},
+		"only one of two forbids anything": {newReport(unreadable("a"), forbidding(unreadable("b"))), 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := strings.Count(markdown(test.report), ban); got != test.want {
+				t.Errorf("the report has the prohibition %d times, want %d:\n%s", got, test.want, markdown(test.report))
+			}
+		})
+	}
+}
+
+func TestReport_ListsWorstFailureFirst(t *testing.T) {
+	r := newReport(withNewFinding("a", lint.Note), withNewFinding("b", lint.Warning), unreadable("c"),
+		matching("d"), withNewFinding("e", lint.Error))
+	if diff := cmp.Diff([]string{"e", "c", "b", "a"}, lists.Map(r.Failures(), (*checkreport.Entry).Name)); diff != "" {
+		t.Errorf("Failures() mismatch (-want +got):\n%s", diff)
+	}
+}
+
+func TestReport_FencesCommandsOfAdvice(t *testing.T) {
+	r := newReport(unreadable("a"))
+	r.Next = []checkreport.Advice{{Kind: checkreport.Lookup, Text: "Run *this*:\n  mkdir a\n  mv '```' \x1b[2J\nThen check."}}
+	_, got, _ := strings.Cut(markdown(r), "## Next\n\n")
+	if want := "Run \\*this\\*:\n\n````sh\nmkdir a\nmv '```' \\x1b[2J\n````\n\nThen check.\n"; got != want {
+		t.Errorf("the advice is %q, want %q", got, want)
+	}
+}
