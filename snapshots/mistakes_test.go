@@ -1,13 +1,17 @@
 package snapshots
 
 import (
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // threeSegments is valid log metadata, with one segment on each of the lines 2, 3 and 4.
@@ -111,5 +115,71 @@ func TestMistakes_OmitsUnknownValueOfNewerRelease(t *testing.T) {
 				t.Errorf("Mistakes() has %d entries, want %d", got, want)
 			}
 		})
+	}
+}
+
+// chainOf returns log metadata with the given number of logs and segments, one segment on each line
+// from line 2 on. edit may change the text of a segment, given its number in the file.
+func chainOf(logs, segments int, edit func(number int, segment string) string) string {
+	var entries []string
+	for log := range logs {
+		var chain []string
+		for i := range segments {
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":1},"nodeset":[1]}`, log<<32|i)
+			chain = append(chain, "\n"+edit(log*segments+i, fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, i+1, i, params)))
+		}
+		entries = append(entries, fmt.Sprintf(`[%d,{"chain":[%s]}]`, log, strings.Join(chain, ",")))
+	}
+	return `{"version":1,"logs":[` + strings.Join(entries, ",") + "]}"
+}
+
+// Each edit is repeated in all segments but the last, which gets each of the other edits in turn.
+func TestMistakes_RepeatedEditIsOneEntryAndHidesNoOther(t *testing.T) {
+	edits := map[string]struct{ pattern, with string }{
+		"quoted index":     {`"index":(\d+)`, `"index":"$1"`},
+		"negative index":   {`"index":(\d+)`, `"index":-1$1`},
+		"unknown kind":     {`"replicated"`, `"Replicated"`},
+		"another kind":     {`"replicated"`, `"tiered"`},
+		"duplicate key":    {`"kind"`, `"kind":"replicated","kind"`},
+		"plain sequencer":  {`N1:1`, `N1`},
+		"number of copies": {`\{\\"node\\":1\}`, `1`},
+		"empty nodeset":    {`\[1\]\}`, `[]}`},
+		"missing comma":    {`,"kind"`, ` "kind"`},
+		"trailing comma":   {`\}"\}`, `}",}`},
+		"comma in params":  {`\[1\]\}`, `[1,]}`},
+	}
+	for _, size := range []struct{ logs, segments int }{{3, 1}, {24, 2}, {1, documents.MaxGaps + 5}} {
+		for repeatedName, repeated := range edits {
+			t.Run(fmt.Sprint(repeatedName, size), func(t *testing.T) {
+				last, pattern := size.logs*size.segments-1, regexp.MustCompile(repeated.pattern)
+				for otherName, other := range edits {
+					if otherName == repeatedName {
+						continue
+					}
+					mistakes := snapshotOf(chainOf(size.logs, size.segments, func(number int, segment string) string {
+						if number == last {
+							return regexp.MustCompile(other.pattern).ReplaceAllString(segment, other.with)
+						}
+						return pattern.ReplaceAllString(segment, repeated.with)
+					})).Mistakes()
+					lines := lists.Map(mistakes, func(gap documents.Gap) int { return int(gap.Located.Line) })
+					if diff := cmp.Diff([]int{2, last + 2}, lines); diff != "" {
+						t.Errorf("before a %s, the lines of the entries mismatch (-want +got):\n%s%q", otherName, diff, mistakes.Describe(""))
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestMistakes_ListsValueBehindTheLimitOfAnomalies(t *testing.T) {
+	mistakes := snapshotOf(chainOf(1, text.MaxAnomalies+5, func(number int, segment string) string {
+		if number == text.MaxAnomalies+4 {
+			return strings.Replace(segment, `"replicated"`, "7", 1)
+		}
+		return strings.Replace(segment, `"replicated"`, `"Replicated"`, 1)
+	})).Mistakes()
+	if got, want := mistakes[len(mistakes)-1].Reason, "the kind of a segment of log 0 is 7, expected a string"; got != want {
+		t.Errorf("the last mistake is %q, want %q", got, want)
 	}
 }

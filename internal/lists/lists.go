@@ -46,6 +46,23 @@ func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	return groups
 }
 
+// AppendLimited appends item to a list that must not grow much beyond limit. Once the list has that
+// length, it takes only one item of each kind, and only of a few kinds. So the memory is bounded,
+// but a flood of one kind does not keep out the others.
+func AppendLimited[T any, K comparable](list []T, item T, limit int, kindOf func(T) K) []T {
+	const maxKinds = 20
+	if len(list) >= limit+maxKinds {
+		return list
+	}
+	if len(list) > limit {
+		kind := kindOf(item)
+		if slices.ContainsFunc(list[limit:], func(other T) bool { return kindOf(other) == kind }) {
+			return list
+		}
+	}
+	return append(list, item)
+}
+
 // SortedUnion returns the distinct values of all lists in ascending order.
 func SortedUnion[T cmp.Ordered](lists ...[]T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))

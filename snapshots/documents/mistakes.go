@@ -44,13 +44,12 @@ func (g Gap) Statement(dir string) string {
 	shown := g.Repeats[:min(len(g.Repeats), maxPositionsShown-1)]
 	places := lists.Map(shown, func(repeat Gap) string { return repeat.Position().In(dir).String() })
 	if more := len(g.Repeats) - len(shown); more > 0 {
-		places = append(places, "in "+wording.Count(more, "more place")+orMore(len(g.Repeats)+1))
+		places = append(places, "in "+wording.If(len(g.Repeats)+1 >= MaxGaps, "at least ")+wording.Count(more, "more place"))
 	}
 	return escape.Sanitize(g.Reason) + wording.If(len(shown) > 0, " (also at "+wording.JoinAnd(places)+")")
 }
 
-// orMore returns " or more" if a count of mistakes may have reached a limit of the readers.
-func orMore(count int) string { return wording.If(count >= MaxGaps, " or more") }
+func (g Gap) family() string { return cmp.Or(g.Family, g.Reason) }
 
 // Mistakes lists what has to be corrected in the files of a capture. Each element is one mistake,
 // together with its repetitions (see Gap.Repeats).
@@ -67,7 +66,7 @@ func (m Mistakes) FormatCount() string {
 	for _, gap := range m {
 		count += len(gap.Repeats)
 	}
-	return wording.Count(count, "mistake") + orMore(count)
+	return wording.Count(count, wording.If(count >= MaxGaps, "or more ")+"mistake") // the readers have limits
 }
 
 // Occurrences returns a gap without Repeats for each place that has to be corrected, sorted by file
@@ -115,7 +114,7 @@ func LocateAndGroup(gaps []Gap) []Gap {
 	var grouped []Gap
 	first := make(map[identity]int)
 	for _, gap := range gaps {
-		id := identity{gap.Source, gap.Key, cmp.Or(gap.Family, gap.Reason), gap.IsConsequence}
+		id := identity{gap.Source, gap.Key, gap.family(), gap.IsConsequence}
 		if i, isRepeat := first[id]; isRepeat && gap.Located.Line > 0 {
 			grouped[i].Repeats = append(grouped[i].Repeats, gap)
 			continue

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -157,9 +158,7 @@ func (d *RawDocument) AddGapAt(offset int64, family, reason string) {
 func (d *RawDocument) addGap(gap Gap) {
 	d.Complete = false
 	gap.IsMalformed = true
-	if len(d.Gaps) < MaxGaps {
-		d.Gaps = append(d.Gaps, gap)
-	}
+	d.Gaps = lists.AppendLimited(d.Gaps, gap, MaxGaps, Gap.family)
 }
 
 // ReportMissing records a gap which states that the document lacks the given part, such as "list of

@@ -113,7 +113,7 @@ func TestRawDocument_TruncationExplainsMissingParts(t *testing.T) {
 }
 
 func TestDecodeList_LimitsGaps(t *testing.T) {
-	for failures, gaps := range map[int]int{0: 0, 2: 2, MaxGaps + 1: MaxGaps} {
+	for failures, gaps := range map[int]int{0: 0, 2: 2, 2 * MaxGaps: MaxGaps + 1} {
 		d := readRaw(`{"list":[` + strings.Repeat("false,", failures) + `true]}`)
 		d.DecodeList("list", text.Value.CheckedBool)
 		if len(d.Gaps) != gaps {

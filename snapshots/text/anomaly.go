@@ -72,5 +72,6 @@ func TypeOf(value gjson.Result) string {
 	return value.Type.String()
 }
 
-// MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.
+// MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped, except
+// for the first of each family (see lists.AppendLimited).
 const MaxAnomalies = 10_000

@@ -82,14 +82,14 @@ func TestNewObject_LocatesMissingFieldAtObject(t *testing.T) {
 func TestAddAnomaly_DefaultsSubjectAndStopsAtLimit(t *testing.T) {
 	anomalies := make([]Anomaly, MaxAnomalies-2)
 	value := mustParse(t, "1", &anomalies)
-	for _, subject := range []string{"", "own", "excess"} {
+	for _, subject := range []string{"", "own", "first of its family", "excess"} {
 		value.AddAnomaly(Anomaly{Subject: subject})
 	}
 	var got []string
 	for _, added := range anomalies[MaxAnomalies-2:] {
 		got = append(got, added.Subject)
 	}
-	if want := []string{"root", "own"}; !slices.Equal(got, want) {
+	if want := []string{"root", "own", "first of its family"}; !slices.Equal(got, want) {
 		t.Errorf("the added anomalies have the subjects %q, want %q", got, want)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/lists"
 )
 
 // ErrNotJSON is returned by Parse for text that is not valid JSON.
@@ -138,16 +140,13 @@ func (v Value) AddAnomaly(anomaly Anomaly) {
 		v.row.Errors = append(v.row.Errors, v.label+" is "+anomaly.Value)
 		return
 	}
-	if len(*v.anomalies) == MaxAnomalies {
-		return
-	}
 	if anomaly.Pos.Source == nil {
 		anomaly.Pos = v.Pos()
 	}
 	if anomaly.Subject == "" {
 		anomaly.Subject = v.Name()
 	}
-	*v.anomalies = append(*v.anomalies, anomaly)
+	*v.anomalies = lists.AppendLimited(*v.anomalies, anomaly, MaxAnomalies, Anomaly.Family)
 }
 
 // ReportInvalid records an InvalidValue anomaly, unless v is omitted. want describes a valid value,
