@@ -4,14 +4,21 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 )
 
@@ -70,5 +77,48 @@ func TestDamagePredicates_Decisions(t *testing.T) {
 				t.Errorf("answers mismatch (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+// checkEdited checks the export of a healthy cluster after the given edits of its log metadata. Each
+// edit is a text and its replacement.
+func checkEdited(t *testing.T, logs ...string) *diagnosis.Result {
+	t.Helper()
+	c := testcluster.Cluster{Logs: 6, Segments: 5}
+	capture, err := testsnapshot.ReadFiles(map[string]string{
+		"nodes_config.json":   string(c.NodesConfig()),
+		"bifrost_config.json": strings.NewReplacer(logs...).Replace(string(c.LogsConfig())),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return invariant.Check(t, capture, rules.All(), analyze.Options{})
+}
+
+// The text report leaves out a finding that repeats a mistake.
+func TestRepeatsMistake_OnlyOfTheSameDocument(t *testing.T) {
+	result := checkEdited(t, `"index": 1,`, `"index": "1",`)
+	for kind, want := range map[documents.Kind]bool{documents.BifrostConfig: true, documents.NodesConfig: false, "": false} {
+		if got := result.RepeatsMistake(&lint.Finding{DefectOf: kind}); got != want {
+			t.Errorf("RepeatsMistake(a defect of %q) = %t, want %t", kind, got, want)
+		}
+	}
+}
+
+// The planner's work grows faster than the number of goals and prohibitions.
+func TestCheck_RepeatedMistakesShareGoalsAndProhibitions(t *testing.T) {
+	result := checkEdited(t, `"index": 1,`, `"index": "1",`, `"index": 2,`, `"index": 2, "index": 2,`, `"kind": "replicated"`, `"kind": "tiered"`)
+	for i, goals := range result.Goals() {
+		if len(goals) > 3 {
+			t.Errorf("problem %d has %d goals, want at most one for each of the 3 edits", i, len(goals))
+		}
+	}
+	if got := len(result.Prohibitions); got != 1 {
+		t.Errorf("the result has %d prohibitions, want 1", got)
+	}
+	for _, f := range result.Findings {
+		if f.DefectOf != "" && len(f.Steps) == 0 {
+			t.Errorf("%s has no steps", f.Fingerprint)
+		}
 	}
 }

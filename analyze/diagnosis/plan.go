@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -195,7 +196,7 @@ func (index *goalIndex) of(finding *lint.Finding) (own []int) {
 }
 
 // addOwnGoal adds a goal for the actions of finding. It returns the indexes of the goals for the
-// fault that the finding reports, followed by the index of the new goal.
+// fault that the finding reports, followed by the index of the new or shared goal.
 //
 // It adds no goal if the finding has no actions. Nor does it if the fault already has goals, and
 // the finding's actions neither change the cluster nor depend on it.
@@ -209,13 +210,31 @@ func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 	if len(list) == 0 || yieldsToFault {
 		return ofFault
 	}
-	index.ownGoals[finding] = len(index.goals)
 	goal := remedies.Goal{Actions: list, Stage: stageOf(list, index.severities[finding]), Rule: finding.Rule}
 	if index.result.damage.states(finding) {
 		goal.Stage, goal.IsAboutInput = remedies.Unnumbered, true
 	}
-	index.goals = append(index.goals, goal)
-	return append(ofFault, len(index.goals)-1)
+	// One careless edit of a file can cause thousands of findings with the same actions. They share a
+	// goal, because the planner's work grows faster than the number of goals.
+	own := indexOfRecent(index.goals, &goal)
+	if isAboutFile := finding.DefectOf != "" || finding.Subject.Document != ""; own < 0 || !isAboutFile {
+		own, index.goals = len(index.goals), append(index.goals, goal)
+	}
+	index.ownGoals[finding] = own
+	return append(ofFault, own)
+}
+
+// indexOfRecent returns the index of an element that equals item in every field, or -1. It searches
+// only the end of the list, so that adding distinct items takes linear time. That suffices to keep
+// out the repetitions of a few items, even if they alternate.
+func indexOfRecent[T any](list []T, item *T) int {
+	const searched = 16
+	for i := len(list) - 1; i >= max(len(list)-searched, 0); i-- {
+		if reflect.DeepEqual(&list[i], item) {
+			return i
+		}
+	}
+	return -1
 }
 
 // ofFault returns the indexes of the goals that repair fault, or nil if fault is nil. Normally that

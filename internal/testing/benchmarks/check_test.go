@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"testing/fstest"
 
@@ -153,6 +154,27 @@ func BenchmarkTenTimesTheLogs(b *testing.B) {
 		return restateLint(b, "check", "--no-config", nodes, logs)
 	}
 	comparison{subject: check(20_000), reference: check(2_000), maxTime: 12, maxMemory: 10}.run(b)
+}
+
+// BenchmarkTenTimesTheMistakes detects costs of check that grow faster than the number of mistakes.
+// As after a careless edit by a script, each segment has a wrong value, an unknown value or a
+// duplicate key. They alternate, because each kind asks for other steps.
+func BenchmarkTenTimesTheMistakes(b *testing.B) {
+	mistakes := []string{`"index": "$1", "kind": "replicated"`, `"index": $1, "kind": "Replicated"`, `"index": $1, $0`}
+	check := func(segments int) command {
+		c, count := testcluster.Cluster{Logs: 24, Segments: segments}, 0
+		pattern := regexp.MustCompile(`"index": (\d+),\s*"kind": "replicated"`)
+		logs := pattern.ReplaceAllFunc(c.LogsConfig(), func(fields []byte) []byte {
+			count++
+			return pattern.ReplaceAll(fields, []byte(mistakes[count%len(mistakes)]))
+		})
+		if count != c.Logs*segments {
+			b.Fatalf("made %d mistakes, want one in each segment", count)
+		}
+		files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: logs}}
+		return append(command{mayBeUnchecked}, restateLint(b, "check", "--no-config", writeCapture(b, files))...)
+	}
+	comparison{subject: check(1000), reference: check(100), maxTime: 14, maxMemory: 10}.run(b)
 }
 
 // BenchmarkSegmentFastPath justifies the template that reads log segments beside the general JSON

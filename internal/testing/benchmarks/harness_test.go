@@ -174,14 +174,21 @@ func mustAccept(b *testing.B, store, captures string) {
 	}
 }
 
+// mayBeUnchecked precedes a command whose input is damaged on purpose, so that it exits with 3.
+const mayBeUnchecked = "may-be-unchecked"
+
 // launch runs a command, and prints its CPU time in seconds and its peak memory in MB. Exit code 1
 // is not an error, because restate-lint uses it for findings, unless the command was to accept them.
 func launch(arguments []string) error {
+	tolerated := 1
+	if arguments[0] == mayBeUnchecked {
+		tolerated, arguments = 3, arguments[1:]
+	}
 	process := exec.Command(arguments[0], arguments[1:]...)
 	output, err := process.CombinedOutput()
 	state := process.ProcessState
 	mustPass := slices.Contains(arguments, "--allow-new-errors")
-	if err != nil && (state == nil || state.ExitCode() != 1 || mustPass) {
+	if err != nil && (state == nil || state.ExitCode() != tolerated || mustPass) {
 		return fmt.Errorf("%w: %.1000s", err, output)
 	}
 	peakBytes := float64(state.SysUsage().(*syscall.Rusage).Maxrss)
