@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -17,22 +18,34 @@ import (
 // FailedCaptures finds the paths at which a capture is expected but none was found, as after a
 // failed export, and returns an unchecked comparison for each. It expects a capture at each
 // existing path in a searched directory whose name equals that of a golden file, or differs only in
-// its date. If a searched directory has a date in its name, it must also contain the captures that
-// have golden files for that date or an earlier one (see findAbsentFromDay).
+// its date. An encrypted file counts under the names of its readable copies. If a searched
+// directory has a date in its name, it must also contain the captures that have golden files for
+// that date or an earlier one (see findAbsentFromDay).
 //
 // The list compared must cover all captures of the run, and all inputs that yielded no capture.
 func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Comparison {
 	names := lists.Map(compared, func(c *golden.Comparison) string { return c.Capture })
-	slices.Sort(names)
+	names = lists.SortedUnion(names, slices.Concat(lists.Map(names, load.DecryptedNames)...))
 	failed := s.findFailedInSeries(names)
 	for _, name := range s.stored {
-		if !lists.HasSorted(names, name) && s.isSearched(name) && s.exists(name) {
+		if !lists.HasSorted(names, name) && s.isSearched(name) && (s.exists(name) || s.isEncrypted(name, names)) {
 			failed = append(failed, name)
 		}
 	}
 	const reason = "a golden file expects a capture here, but there is no Restate metadata"
 	return lists.Map(lists.SortedUnion(failed), func(name string) *golden.Comparison {
 		return golden.UncheckedComparison(name, outcome.Unchecked(outcome.Unreadable, reason))
+	})
+}
+
+// isEncrypted reports whether an encrypted file lies where the named capture is expected, and has
+// no readable copy among the given inputs.
+func (s *Search) isEncrypted(name string, inputs []string) bool {
+	file, _ := s.locate(name)
+	entries, _ := os.ReadDir(filepath.Dir(file)) // without the directory, there is no such file
+	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		copies := load.DecryptedNames(path.Join(path.Dir(name), entry.Name()))
+		return slices.Contains(copies, name) && !lists.Overlap(copies, inputs)
 	})
 }
 
@@ -85,7 +98,15 @@ func (s *Search) findFailedInSeries(inputs []string) (failed []string) {
 	}
 	isFailed := func(name string) bool { return !hasInput[name] && bySeries[seriesOf(name)] != nil }
 	for _, dir := range s.searched {
-		failed = append(failed, lists.Filter(s.walk(dir), isFailed)...)
+		for _, name := range s.walk(dir) {
+			copies := load.DecryptedNames(name)
+			if copies != nil && !slices.ContainsFunc(copies, func(name string) bool { return hasInput[name] }) {
+				name = copies[0]
+			}
+			if isFailed(name) {
+				failed = append(failed, name)
+			}
+		}
 		if folders := bySeries[seriesOf(dir)]; folders != nil {
 			failed = append(failed, findAbsentFromDay(dir, folders, inputs)...)
 		}

@@ -76,6 +76,8 @@ type Loader struct {
 //     directories, node_modules and the export subdirectories of a capture are not searched.
 //     Anything else that may be a capture but cannot be read is an error: a Git LFS pointer, an
 //     encrypted export, a broken link, or an archive that is damaged or in an unsupported format.
+//     An encrypted file is only listed by CaptureRef.SkipNotices if it has a readable copy, or if it
+//     is an archive inside a capture, or above the folder that holds the captures.
 //
 // A directory on disk that is named testdata is skipped, unless the path leads to it or into it.
 //
@@ -178,7 +180,7 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 		}
 		found = []*candidate{only}
 	}
-	hasErrors := searched.reportUnreadable(only)
+	hasErrors := searched.reportUnreadable(found, only)
 	searched.addCaptures(found)
 	if len(found) == 0 && !hasErrors {
 		return searched.noCaptureError()
@@ -191,7 +193,11 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 func (s *search) noCaptureError() error {
 	err := &PathError{Err: errNoDocument, Hint: snapshots.ExportHint, IsEmpty: s.root.damage == nil}
 	mayBeHandwritten := func(f *file) bool { return path.Ext(f.path) == ".json" || documents.IsYAML(f.path) }
-	switch {
+	hasCaptures := func(dir string) bool { found, _ := Loader{}.List(recursivePattern(dir)); return len(found) > 0 }
+	switch testdata := slices.IndexFunc(s.testdata, hasCaptures); {
+	case testdata >= 0:
+		err.Err = errors.New("has captures only in testdata, which is not searched unless named")
+		err.Hint = "try " + QuoteArg(recursivePattern(s.testdata[testdata]))
 	case len(s.withRole(s.root.files, roleLog)) > 0:
 		err.Err = errors.New("contains server logs but no capture")
 		err.Hint = "try restate-lint timeline " + QuoteArg(s.root.displayPath)

@@ -11,6 +11,7 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -63,6 +64,8 @@ type finder struct {
 	errs       *multierror.Error
 	reported   map[string]bool // messages in errs, for deduplication
 
+	// notRead lists the encrypted files that do not fail the run, by their paths for messages.
+	notRead []documents.Gap
 	// places counts the directories and archives on disk in which captures were found.
 	places int
 	// deferAfter is the value of places from which on archives that look like exports are left

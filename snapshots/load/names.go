@@ -82,5 +82,8 @@ func (f *finder) sortedCaptures() []CaptureRef {
 		}
 		captures = append(captures, capture)
 	}
+	if len(captures) > 0 {
+		captures[0].notRead = f.notRead
+	}
 	return captures
 }

@@ -7,7 +7,6 @@ import (
 	"path"
 	"strings"
 
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -36,7 +35,7 @@ const (
 	roleSnapshotData            // an SST file of a partition snapshot, of which only the size counts
 	roleMinIO                   // an object in MinIO's on-disk format, which cannot be read
 	roleLFSPointer              // stands in for a file that Git LFS has not fetched
-	roleEncrypted               // see isEncryptedEvidence
+	roleEncrypted               // see needsDecryption
 	roleAlteredArchive          // see archives.IsAltered
 	roleStoreSummary            // describes the stores that a redacted capture came from
 	roleDatabasePart            // named like a file of RocksDB, but no proof of a database
@@ -82,7 +81,6 @@ var (
 	errMinIOFormat = errors.New("contains MinIO's on-disk files (xl.meta) instead of the objects of a bucket: " +
 		"copy the bucket through a running MinIO, with `mc mirror` or `rclone copy`")
 	errLFSPointer   = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
-	errEncrypted    = errors.New("is encrypted: decrypt it into the same directory")
 	errFailedExport = errors.New("looks like a failed export: its JSON files are empty, null or error messages")
 	errFailedDump   = errors.New("named like a status dump, but empty or not JSON")
 )
@@ -105,41 +103,6 @@ func roleByPath(name string) fileRole {
 // as an encrypted export. It maps each role to the error to report.
 var unreadableRoles = map[fileRole]error{
 	roleLFSPointer: errLFSPointer, roleEncrypted: errEncrypted, roleAlteredArchive: archives.ErrAltered,
-}
-
-// encryptedNamePattern matches the names that age, GnuPG and OpenSSL conventionally give to encrypted
-// files. Its groups are the original name without a compression extension, and that extension.
-var encryptedNamePattern = text.LazyRegexp(`(?i)^(.+?)(\.(?:gz|zst|xz|bz2|lz4))?\.(?:age|gpg|pgp|asc|enc)$`)
-
-// pgpSignaturePrefix begins a detached signature, such as that of a download in app.tar.gz.asc. Such
-// a file is named like an encrypted archive, but contains no capture.
-const pgpSignaturePrefix = "-----BEGIN PGP SIGNATURE-----"
-
-// isEncryptedEvidence reports whether the file name in fsys is named like an encrypted document,
-// status dump or archive, such as nodes_config.json.age or prod.tar.gz.gpg. A search reports such a
-// file, because the run would otherwise pass without checking that cluster.
-//
-// It returns false if the decrypted file lies beside it, or a folder into which the archive was
-// extracted. That also covers a binary signature, which has the same kind of name.
-func isEncryptedEvidence(fsys fs.FS, name string) bool {
-	match := encryptedNamePattern().FindStringSubmatch(name)
-	if match == nil {
-		return false
-	}
-	plain, original, extracted := match[1], match[1]+match[2], archives.TrimExtensions(match[1])
-	isArchive := extracted != plain
-	if !isArchive && !hasDocumentName(plain) && !hasDumpName(plain) {
-		return false
-	}
-	exists := func(name string) bool { _, err := fs.Stat(fsys, name); return err == nil }
-	entries, _ := fs.ReadDir(fsys, extracted) // without such a folder, there are no entries
-	return !exists(original) && !exists(plain) && lists.All(entries, isPlaceholder)
-}
-
-// isPlaceholder reports whether entry is a hidden file, such as .gitkeep, or a README. A repository
-// often keeps these in a folder into which an archive has yet to be extracted.
-func isPlaceholder(entry fs.DirEntry) bool {
-	return strings.HasPrefix(entry.Name(), ".") || strings.HasPrefix(strings.ToUpper(entry.Name()), "README")
 }
 
 // isAlteredArchive reports whether source is an archive that was corrupted by preceding output or
@@ -166,7 +129,7 @@ func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 	switch {
 	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
 		return roleLFSPointer
-	case isEncryptedEvidence(fsys, name) && !bytes.HasPrefix(head, []byte(pgpSignaturePrefix)):
+	case needsDecryption(fsys, name):
 		return roleEncrypted
 	case storescan.IndicatesRocksDB(fsys, name):
 		return roleDatabase

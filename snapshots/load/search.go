@@ -19,9 +19,11 @@ import (
 type search struct {
 	*finder
 	root          *folder
-	isRecursive   bool // the argument ends in "/..."
-	linkedEntries int  // see maxLinkedEntries
-	dumps         int  // status dumps on disk that have been classified
+	isRecursive   bool             // the argument ends in "/..."
+	linkedEntries int              // see maxLinkedEntries
+	dumps         int              // status dumps on disk that have been classified
+	encrypted     []*encryptedFile // see setAsideIfEncrypted
+	testdata      []string         // the paths of the skipped directories named testdata, for messages
 }
 
 // A candidate is a capture that a search has found.
@@ -329,10 +331,10 @@ func (c *candidate) skip(name, reason string) {
 // reportUnreadable reports every file and folder that may hold a capture but cannot be read, and
 // returns whether it recorded any error.
 //
-// If the path argument denotes a single capture, the caller passes that capture. An unreadable path
-// outside the capture is then recorded as a gap of the capture instead of as an error. Otherwise
-// the caller passes nil, and every unreadable path is an error.
-func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
+// captures holds the result of the search. If the path argument denotes a single capture, the caller
+// also passes that capture as only. An unreadable path outside the capture is then recorded as a gap
+// of the capture instead of as an error. Otherwise only is nil, and every unreadable path is an error.
+func (s *search) reportUnreadable(captures []*candidate, only *candidate) (hasErrors bool) {
 	for _, found := range s.findUnreadable() {
 		loc := s.root.child(s.root.relative(found.path))
 		switch {
@@ -346,7 +348,7 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			only.skip(only.loc.relative(found.path), found.err.Error())
 		}
 	}
-	return hasErrors
+	return s.reportEncrypted(captures) || hasErrors
 }
 
 // An unreadablePath is a file or folder that cannot be read, and that may contain a capture or a

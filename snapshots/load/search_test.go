@@ -54,7 +54,6 @@ func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
 		"pointer in a database": {"CURRENT", lfsPointer, "Git LFS pointer"},
 		"pointer in an archive": {"prod.zip", makeArchive(t, ".zip", fileTree{"snapshot.db": lfsPointer}), "Git LFS pointer"},
 		"encrypted document":    {"bifrost_config.json.age", "ciphertext", "is encrypted"},
-		"encrypted archive":     {"prod.tar.gz.gpg", "ciphertext", "is encrypted"},
 		"encrypted dump":        {"restate-status-prod.json.zst.enc", "ciphertext", "is encrypted"},
 		"unsupported format":    {"prod.tar.xz", xzSignature, "xz"},
 		"empty archive":         {"prod.tar", "", "empty or damaged"},
@@ -100,35 +99,6 @@ func TestFind_IgnoresUnreadableFileThatCannotBeCapture(t *testing.T) {
 				}
 			})
 		}
-	}
-}
-
-func TestFind_ReportsEncryptedFileOnlyIfEvidenceIsMissing(t *testing.T) {
-	archive := makeArchive(t, ".tar.gz", fileTree{"doc": smallNodes})
-	for name, test := range map[string]struct {
-		files     fileTree
-		wantError bool
-	}{
-		"a password":             {fileTree{"c/password.txt.age": "x"}, false},
-		"a compressed database":  {fileTree{"c/users.sql.gz.gpg": "x"}, false},
-		"a decrypted document":   {fileTree{"c/p/nodes_config.json.age": "x", "c/p/nodes_config.json": smallNodes}, false},
-		"a signed archive":       {fileTree{"c/p.tar.gz.asc": "x", "c/p.tar.gz": archive}, false},
-		"a signature alone":      {fileTree{"c/p.tar.gz.asc": "-----BEGIN PGP SIGNATURE-----\n"}, false},
-		"an armored archive":     {fileTree{"c/p.tar.gz.asc": "-----BEGIN PGP MESSAGE-----\n"}, true},
-		"an extracted archive":   {fileTree{"c/p.tar.gz.gpg": "x", "c/p/doc": smallNodes}, false},
-		"a failed extraction":    {fileTree{"c/p.tar.gz.gpg": "x", "c/p": emptyDir}, true},
-		"a folder kept for Git":  {fileTree{"c/p.tar.gz.gpg": "x", "c/p/.gitkeep": ""}, true},
-		"a folder with a README": {fileTree{"c/p.tar.gz.gpg": "x", "c/p/README.md": "x"}, true},
-		"another name decrypted": {fileTree{"c/p.tar.gz.gpg": "x", "c/q.tar.gz": archive}, true},
-		"in a metadata folder":   {fileTree{"c/p/metadata/nodes_config.json.age": "x"}, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			test.files["c/staging/doc"] = smallNodes
-			chdirToTempTree(t, test.files)
-			if _, err := load.Find("c/..."); (err != nil) != test.wantError {
-				t.Errorf("Find() = %v, want an error: %t", err, test.wantError)
-			}
-		})
 	}
 }
 

@@ -120,6 +120,9 @@ func (s *search) addEntry(dir *folder, name string, mode fs.FileMode) {
 			mode = info.Mode()
 		}
 	}
+	if mode.IsRegular() && s.setAsideIfEncrypted(dir, name) {
+		return
+	}
 	if !mode.IsDir() {
 		if mode.IsRegular() && !s.isRedirectedOutput(dir, name) || documents.IsDocumentFileName(name) {
 			dir.files = append(dir.files, &file{path: entryPath, isOnDisk: dir.isOnDisk()})
@@ -128,6 +131,7 @@ func (s *search) addEntry(dir *folder, name string, mode fs.FileMode) {
 	}
 	sub := &folder{location: dir.child(name), link: dir.link}
 	if name == testdataDir && dir.isOnDisk() {
+		s.testdata = append(s.testdata, sub.displayPath)
 		if s.onTestdata != nil {
 			s.onTestdata(sub.displayPath)
 		}
