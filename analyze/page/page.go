@@ -39,9 +39,17 @@ type Options struct {
 	// posted elsewhere. Positions then include the path of the capture's directory even if it lies
 	// outside the working directory, so that the reader can open the files.
 	IsReadLocally bool
-	// Width is the terminal width in columns, or 0 if the output is not a terminal.
+	// Width is the number of columns of the terminal on which the output will be read, or 0 if there is
+	// no such terminal.
 	Width int
+	// IsPiped is set if the output gets to that terminal through a pipe, such as that of a pager.
+	IsPiped bool
 }
+
+// IsTerminal reports whether the output goes straight to a terminal. Its reader then also sees
+// standard error, and sees only the last screen. Output that is piped or saved has to be complete
+// by itself, and may be long.
+func (o Options) IsTerminal() bool { return o.Width > 0 && !o.IsPiped }
 
 // A Page is human-readable output as a format-independent list of blocks. RenderText,
 // RenderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each

@@ -114,8 +114,12 @@ func (inv *invocation) textStyle() page.Options {
 	text := page.Options{ShowAll: inv.Bool("all"), ShowSuppressed: inv.Bool("show-suppressed")}
 	text.IsReadLocally = true
 	text.Palette.Enabled = inv.usesColor()
-	if isTerminal(inv.Stdout) {
-		text.Width, _, _ = term.GetSize(int(inv.Stdout.(*os.File).Fd())) // 0 if the width is unknown
+	screen := inv.Stdout
+	if text.IsPiped = isPipe(inv.Stdout); text.IsPiped { // a pager shows the text on the terminal of standard error
+		screen = inv.Stderr
+	}
+	if isTerminal(screen) {
+		text.Width, _, _ = term.GetSize(int(screen.(*os.File).Fd())) // 0 if the width is unknown
 	}
 	return text
 }

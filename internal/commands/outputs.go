@@ -240,9 +240,9 @@ func (inv *invocation) openOutput(out *output, options format.Options) error {
 	}
 	out.file = file
 	out.writer = &stickyErrorWriter{dest: file}
+	out.options.Text.Width = 0
 	if isTerminal(inv.Stdout) {
 		out.options.Text.Palette = page.Palette{}
-		out.options.Text.Width = 0
 	}
 	return nil
 }

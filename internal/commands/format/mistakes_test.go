@@ -1,6 +1,7 @@
 package format_test
 
 import (
+	"encoding/json"
 	"os"
 	"regexp"
 	"strings"
@@ -104,6 +105,8 @@ func TestText_AdviceOnMistake_Decisions(t *testing.T) {
 	const export, save, plan = "restatectl metadata get", "SELECT * FROM logs", "Remediation"
 	piped, withSteps := onTerminal, onTerminal
 	piped.Width = 0
+	paged := onTerminal
+	paged.IsPiped = true
 	withSteps.ShowSteps, withSteps.StepsCommand = true, ""
 	emptyOpenNodeset := slip{logsFile, "[1,2]}", "[]}"}
 	for name, test := range map[string]struct {
@@ -114,6 +117,7 @@ func TestText_AdviceOnMistake_Decisions(t *testing.T) {
 	}{
 		"a terminal omits the export":          {onTerminal, []slip{missingComma}, export, false},
 		"piped output keeps the export":        {piped, []slip{missingComma}, export, true},
+		"a pager keeps the export":             {paged, []slip{missingComma}, export, true},
 		"--steps keeps the export":             {withSteps, []slip{missingComma}, export, true},
 		"a truncated file keeps the export":    {onTerminal, []slip{missingLastBrace}, export, true},
 		"a wrong value in the logs is saved":   {onTerminal, []slip{numberOfCopies}, save, true},
@@ -174,7 +178,8 @@ func TestText_FrequentMistakeTakesOneLine(t *testing.T) {
 	if got := strings.Count(out, "duplicate key"); got != 1 {
 		t.Errorf("the report states the mistake %d times, want once:\n%s", got, out)
 	}
-	if want := "(also at nodes_config.json:3:43, nodes_config.json:3:56 and in 2 more places)"; !strings.Contains(strings.ReplaceAll(strings.Join(strings.Fields(out), " "), "shop/", ""), want) {
+	const want = "(also at shop/nodes_config.json:3:43, shop/nodes_config.json:3:56 and in 2 more places)"
+	if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 		t.Errorf("the report lacks %q:\n%s", want, out)
 	}
 }
@@ -220,5 +225,68 @@ func TestLine_BlamesOnlyFileWithMistake(t *testing.T) {
 		if strings.HasPrefix(line, "shop/"+logsFile) && !strings.Contains(line, "[nodeset-removed-node]") {
 			t.Errorf("the intact file has the line %q", line)
 		}
+	}
+}
+
+func TestLine_TextAroundDocumentDoesNotTurnTypoIntoTruncation(t *testing.T) {
+	const prompt = "$ restatectl metadata get -k nodes_config\n"
+	for name, around := range map[string]struct{ before, after string }{
+		"a comment":             {"// N3 was removed.\n", ""},
+		"a comment with braces": {"# uses {node: 2}\n", ""},
+		"a block comment":       {"/* N3 was removed. */\n", ""},
+		"a prompt":              {prompt, ""},
+		"two prompts":           {prompt, "\n$ "},
+	} {
+		for typo, edit := range map[string]slip{
+			"a stray comma":   {nodesFile, `"http-ingress", "log-server"`, `"http-ingress", "log-server",`},
+			"a missing quote": {nodesFile, `"http://n2:5122/"`, `"http://n2:5122/`},
+		} {
+			t.Run(name+" and "+typo, func(t *testing.T) {
+				result := checkWithSlips(t, slip{nodesFile, "{", around.before + "{"}, slip{nodesFile, "]]}", "]]}" + around.after}, edit)
+				out := printResult(t, "line", page.Options{}, result)
+				if !regexp.MustCompile(nodesFile + `:8:\d+: error: not valid JSON`).MatchString(out) {
+					t.Errorf("the output has no syntax error on line 8:\n%s", out)
+				}
+				if strings.Contains(out, "truncated") {
+					t.Errorf("the output calls the file truncated:\n%s", out)
+				}
+			})
+		}
+	}
+}
+
+func TestLine_KeepsALineForEachRepetition(t *testing.T) {
+	duplicates := slip{nodesFile, `"name": "n1",`, strings.Repeat(`"name": "n1",`, 301)}
+	out := printResult(t, "line", page.Options{}, checkWithSlips(t, duplicates))
+	if got := strings.Count(out, "duplicate key"); got != 300 {
+		t.Errorf("the output has %d lines with the mistake, want 300", got)
+	}
+}
+
+func TestText_BaseLSNZeroStatesWhatIsExpected(t *testing.T) {
+	out := printResult(t, "line", page.Options{}, checkWithSlips(t, slip{logsFile, "[1, {", "[0, {"}))
+	if want := "base LSN is 0, expected 1 or more"; !strings.Contains(out, want) {
+		t.Errorf("the output lacks %q:\n%s", want, out)
+	}
+}
+
+// GitLab shows only one of the entries that share a fingerprint.
+func TestGitLab_EachMistakeHasItsOwnFingerprint(t *testing.T) {
+	out := printResult(t, "gitlab", page.Options{}, checkWithSlips(t, plainSequencer, numberOfCopies, plainSequencer))
+	var entries []struct {
+		Fingerprint string `json:"fingerprint"`
+		Check       string `json:"check_name"`
+	}
+	if err := json.Unmarshal([]byte(out), &entries); err != nil {
+		t.Fatal(err)
+	}
+	fingerprints := make(map[string]bool)
+	for _, entry := range entries {
+		if entry.Check == "unreadable" {
+			fingerprints[entry.Fingerprint] = true
+		}
+	}
+	if got := len(fingerprints); got != 3 {
+		t.Errorf("the three mistakes have %d fingerprints, want 3:\n%s", got, out)
 	}
 }
