@@ -33,6 +33,7 @@ func TestFindRemedy_Decisions(t *testing.T) {
 	for name, test := range map[string]struct {
 		stored, captured states
 		outside          string // a capture that exists, but is not in the run
+		isRootImplied    bool
 		want             []string
 	}{
 		"a capture is added beside a checked one": {stored: states{"a": "x"}, captured: states{"a": "x", "b": "x"}},
@@ -48,8 +49,20 @@ func TestFindRemedy_Decisions(t *testing.T) {
 		"renamed and changed beside a deletion": {
 			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e f"}, want: []string{"mv healthy lost"},
 		},
+		"changed, with the name of a deleted capture": {
+			stored: states{"a/healthy": "x", "a/b/removed": "x e"}, captured: states{"removed": "x e f"},
+			want: []string{"mv a/healthy removed"},
+		},
+		"changed, beside a deleted capture with a date": {
+			stored: states{"healthy": "x", "a/removed-2026-12-01": "x e"}, captured: states{"lost": "x e f"},
+			want: []string{"mv healthy lost"},
+		},
 		"renamed beside one that was renamed and changed": {
 			stored: states{"1": "x", "2": "x e"}, captured: states{"a": "x e", "b": "x f"}, want: []string{"mv 2 a", "mv 1 b"},
+		},
+		"outside the repository, with the error of another capture": {
+			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, isRootImplied: true,
+			want: []string{"cp healthy lost"},
 		},
 		"renamed, with the error of a capture that still exists": {
 			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed",
@@ -74,17 +87,18 @@ func TestFindRemedy_Decisions(t *testing.T) {
 				compared, existing = append(compared, store.Compare(report, nil)), append(existing, capture)
 			}
 			for _, capture := range existing {
-				if err := os.Mkdir(filepath.Join(root, capture), 0o700); err != nil {
+				if err := os.MkdirAll(filepath.Join(root, capture), 0o700); err != nil {
 					t.Fatal(err)
 				}
 			}
 			stored, _ := store.List()
 			mirror := Mirror{Store: store, DisplayDir: "."}
 			search := &Search{Mirror: mirror, root: filepath.ToSlash(root), searched: []string{"."}, stored: stored}
+			search.IsRootImplied = test.isRootImplied
 			var got []string
 			if remedy := search.FindRemedy(compared, func(_, _ string) string { return "" }); remedy != nil {
 				for line := range strings.Lines(strings.ReplaceAll(remedy.Text, golden.FileSuffix, "")) {
-					if strings.HasPrefix(line, "  ") {
+					if strings.HasPrefix(line, "  ") && !strings.Contains(line, "mkdir") {
 						got = append(got, strings.TrimSpace(line))
 					}
 				}

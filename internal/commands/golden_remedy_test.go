@@ -253,10 +253,10 @@ func assertMentions(t *testing.T, output string, phrases ...string) {
 func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
 	const both = "old a/prod; new a/incident; accept; "
 	for name, lost := range map[string]lostBaseline{
-		"both captures exist":             {steps: both + "new ../run/x7", check: "../run/x7"},
-		"both captures are gone":          {steps: both + "rm a; new a/eu"},
-		"the incident has the same name":  {steps: both + "rm a; new b/incident"},
-		"the incident has the later date": {steps: "old a/prod; new a/incident-2026-12-01; accept; rm a; new a/eu"},
+		"both captures exist": {steps: both + "new ../run/x7", check: "../run/x7"},
+		"both captures exist, under dated names": {
+			steps: "old a/prod; new a/incident-2026-12-01; accept; new ../run/x7", check: "../run/x7",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := lost.prepare(t, true)
@@ -273,8 +273,9 @@ func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
 func TestGoldenCheck_AdviceForAddedAndRenamedFixtures(t *testing.T) {
 	const both = "old a/prod; new a/incident; accept; "
 	for name, lost := range map[string]lostBaseline{
-		"renamed":                 {both + "rm a/incident; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
-		"renamed and named alone": {both + "rm a/incident; new a/eu", "a/eu", "mv goldens/a/incident goldens/a/eu"},
+		"renamed":                   {both + "rm a/incident; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
+		"renamed and named alone":   {both + "rm a/incident; new a/eu", "a/eu", "mv goldens/a/incident goldens/a/eu"},
+		"renamed beside a deletion": {both + "rm a; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
 		"two renamed": {
 			both + "rm a; new a/1; old a/2", "", "mv goldens/a/incident goldens/a/1; mv goldens/a/prod goldens/a/2",
 		},
