@@ -81,7 +81,7 @@ func (s *Snapshot) findDefects() {
 	for log := range s.Logs.All() {
 		if !s.MayHaveNewerFormat(log) {
 			certain, possible := s.defectsOfLog(log)
-			defects, undecodable = append(defects, certain...), append(undecodable, possible...)
+			defects, undecodable = addMistakes(defects, certain...), addMistakes(undecodable, possible...)
 		}
 	}
 	s.addDefects(documents.BifrostConfig, defects)

@@ -3,7 +3,10 @@ package snapshots
 import (
 	"slices"
 	"strconv"
+	"strings"
+	"unicode"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -32,7 +35,7 @@ func (s *Snapshot) ambiguousValues() (gaps []documents.Gap) {
 		for _, a := range anomalies {
 			isUnknown := a.Kind == text.UnknownValue && s.NewerRelease().IsZero()
 			if a.Document.Kind.HasNodesOrNodesets() && (isUnknown || a.Kind == text.DuplicateKey) {
-				gaps = append(gaps, a.asGap())
+				gaps = addMistakes(gaps, a.asGap())
 			}
 		}
 	}
@@ -43,10 +46,24 @@ func (s *Snapshot) ambiguousValues() (gaps []documents.Gap) {
 	return gaps
 }
 
+// addMistakes appends mistakes to a list, whose memory it bounds. Beyond the limit, a mistake is
+// dropped only if it repeats another.
+func addMistakes(list []documents.Gap, mistakes ...documents.Gap) []documents.Gap {
+	const limit = 30_000
+	return lists.AppendLimited(list, limit, func(gap documents.Gap) string { return gap.Family }, mistakes...)
+}
+
 // asGap returns the mistake for an invalid value, an unknown value or a duplicate key.
 func (a Anomaly) asGap() documents.Gap {
 	reason := "the " + a.Subject + " is " + a.Value + ", expected " + a.Expected
-	gap := newMistake(a.Document, a.Pos, reason, a.Family(), documents.Ambiguous)
+	family := a.Family()
+	withoutIDs := strings.Map(func(c rune) rune { // digits identify the node or the log
+		if unicode.IsDigit(c) {
+			return -1
+		}
+		return c
+	}, strings.Join(family[:], " "))
+	gap := newMistake(a.Document, a.Pos, reason, withoutIDs, documents.Ambiguous)
 	switch {
 	case a.Kind == text.DuplicateKey:
 		gap.Reason = "duplicate key " + a.Value + ", expected each key once"

@@ -183,3 +183,10 @@ func TestMistakes_ListsValueBehindTheLimitOfAnomalies(t *testing.T) {
 		t.Errorf("the last mistake is %q, want %q", got, want)
 	}
 }
+
+func TestMistakes_GroupsEditOfNodesWhateverTheirNames(t *testing.T) {
+	const nodes = `{"version":1,"cluster_name":"c","name_lookup":{"ada":"1","bob":"2"},"nodes":[[1,"Tombstone"]]}`
+	if got := snapshotOf(nodes).Mistakes(); len(got) != 1 {
+		t.Errorf("Mistakes() = %q, want one entry", got.Describe(""))
+	}
+}

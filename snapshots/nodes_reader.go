@@ -55,7 +55,7 @@ func (n *NodesConfiguration) decodeNameLookup(d *PendingDocument) {
 	lookup := d.Fields.NotNull("name_lookup", "name lookup", false, nil).Object()
 	n.LacksNameLookup = !lookup.Found && !d.IsStoreValue
 	for name, entry := range lookup.All() {
-		id, ok := entry.WithName("id of node " + text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32)
+		id, ok := entry.WithName("id of node ", text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32)
 		if !ok {
 			n.LacksNameLookup = true
 			continue

@@ -111,6 +111,15 @@ func TestRun_EveryCommandLocatesMistakes(t *testing.T) {
 				assertLocated(t, output, test.edits)
 			})
 			t.Chdir(c.path("."))
+			t.Run("annotations", func(t *testing.T) {
+				_, output := runCommand("golden check --root . --format github captures/...")
+				for _, e := range test.edits {
+					want := "::error file=captures/shop/" + e.file + ",line=" + strings.Replace(e.position, ":", ",col=", 1)
+					if !strings.Contains(output, want) {
+						t.Errorf("the output lacks %s\n%s", want, output)
+					}
+				}
+			})
 			for _, lines := range readersOfExports {
 				for _, line := range lines {
 					if slices.ContainsFunc(test.except, func(start string) bool { return strings.HasPrefix(line, start) }) {

@@ -61,15 +61,15 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 
 		"truncated": directory(withLogs(logs[:len(logs)/2]), unreadable, logsFile),
 		"unknown kind of segment": directory(edited(logsFile, `"kind": "replicated"`, `"kind": "new"`),
-			unreadable, "later Restate"),
+			unreadable, "expected one of replicated"),
 		"two versions": directory(withLogs(logs+strings.Replace(logs, `"version": `, `"version": 1`, 1)),
 			unreadable, "more than once"),
 		"node twice": directory(edited(nodesFile, `"nodes": [`, `"nodes": [[1, "Tombstone"],`),
 			unreadable, "registered twice"),
 		"key twice in a document": directory(edited(nodesFile, `"name":`, `"name": "a", "name":`),
-			unreadable, "nodes_config has a duplicate key"),
+			unreadable, "nodes_config.json:34:24: duplicate key"),
 		"key twice in a segment": directory(edited(logsFile, `nodeset\"`, `nodeset\":[1,2,3],\"nodeset\"`),
-			unreadable, "has a duplicate key"),
+			unreadable, "duplicate key"),
 		"empty chain": directory(edited(logsFile, `"chain"`, `"chain": [], "old"`), unreadable, "has no segment"),
 
 		"null": directory(withLogs("null"), failed, "returned no document"),

@@ -46,21 +46,23 @@ func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	return groups
 }
 
-// AppendLimited appends item to a list that must not grow much beyond limit. Once the list has that
-// length, it takes only one item of each kind, and only of a few kinds. So the memory is bounded,
-// but a flood of one kind does not keep out the others.
-func AppendLimited[T any, K comparable](list []T, item T, limit int, kindOf func(T) K) []T {
+// HasRoomFor reports whether item may be added to a list that must not grow much beyond limit. Once
+// the list has that length, it takes only one item of each kind, and only of a few kinds. So the
+// memory is bounded, but a flood of one kind does not keep out the others.
+func HasRoomFor[T any, K comparable](list []T, item T, limit int, kindOf func(T) K) bool {
 	const maxKinds = 20
-	if len(list) >= limit+maxKinds {
-		return list
-	}
-	if len(list) > limit {
-		kind := kindOf(item)
-		if slices.ContainsFunc(list[limit:], func(other T) bool { return kindOf(other) == kind }) {
-			return list
+	isOfKind := func(other T) bool { return kindOf(other) == kindOf(item) }
+	return len(list) < limit || len(list) < limit+maxKinds && !slices.ContainsFunc(list[limit:], isOfKind)
+}
+
+// AppendLimited appends each of the items for which HasRoomFor is true.
+func AppendLimited[T any, K comparable](list []T, limit int, kindOf func(T) K, items ...T) []T {
+	for _, item := range items {
+		if HasRoomFor(list, item, limit, kindOf) {
+			list = append(list, item)
 		}
 	}
-	return append(list, item)
+	return list
 }
 
 // SortedUnion returns the distinct values of all lists in ascending order.

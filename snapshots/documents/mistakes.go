@@ -31,6 +31,12 @@ func (g Gap) Position() text.Position {
 // HasLine reports whether g.Position has a line and a column.
 func (g Gap) HasLine() bool { return g.Position().Line > 0 }
 
+// IsAboutFile reports whether Describe says all that String does: g has a line, or its file is named
+// after its document.
+func (g Gap) IsAboutFile() bool {
+	return g.HasLine() || g.Key != "" && KeyFromFileName(string(g.Source)) == g.Key
+}
+
 // Describe formats g as a compiler prints an error: "dir/file:line:column: statement". Every
 // command prints a mistake in this form. dir is the directory of the capture, or "". The result is
 // safe to print.

@@ -158,7 +158,7 @@ func (d *RawDocument) AddGapAt(offset int64, family, reason string) {
 func (d *RawDocument) addGap(gap Gap) {
 	d.Complete = false
 	gap.IsMalformed = true
-	d.Gaps = lists.AppendLimited(d.Gaps, gap, MaxGaps, Gap.family)
+	d.Gaps = lists.AppendLimited(d.Gaps, MaxGaps, Gap.family, gap)
 }
 
 // ReportMissing records a gap which states that the document lacks the given part, such as "list of

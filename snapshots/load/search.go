@@ -331,9 +331,10 @@ func (c *candidate) skip(name, reason string) {
 // reportUnreadable reports every file and folder that may hold a capture but cannot be read, and
 // returns whether it recorded any error.
 //
-// captures holds the result of the search. If the path argument denotes a single capture, the caller
-// also passes that capture as only. An unreadable path outside the capture is then recorded as a gap
-// of the capture instead of as an error. Otherwise only is nil, and every unreadable path is an error.
+// The list captures holds the result of the search. If the path argument denotes a single capture,
+// the caller also passes that capture as the second argument. An unreadable path outside the capture
+// is then recorded as a gap of the capture instead of as an error. Otherwise the caller passes nil,
+// and every unreadable path is an error. Encrypted files have their own rule: see reportEncrypted.
 func (s *search) reportUnreadable(captures []*candidate, only *candidate) (hasErrors bool) {
 	for _, found := range s.findUnreadable() {
 		loc := s.root.child(s.root.relative(found.path))

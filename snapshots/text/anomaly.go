@@ -1,7 +1,7 @@
 package text
 
 import (
-	"strings"
+	"cmp"
 
 	"github.com/tidwall/gjson"
 )
@@ -42,23 +42,15 @@ type Anomaly struct {
 	// is absent from its object. Otherwise it is "".
 	MissingKey string
 
+	field     string // Subject without the node or the log that the value belongs to
 	valueType string // of an InvalidValue; see TypeOf
 }
 
 // Family returns a key that is equal for the anomalies that one repeated edit causes. They have the
 // same field and the same expected form, and their values have the same JSON type or, for an
-// UnknownValue, are the same word. Numbers are ignored, because they identify the node or the log.
-func (a Anomaly) Family() string {
-	found := a.Value
-	if a.Kind == InvalidValue {
-		found = a.valueType
-	}
-	return strings.Map(func(c rune) rune {
-		if '0' <= c && c <= '9' {
-			return -1
-		}
-		return c
-	}, a.Pos.Pointer+" "+found+" "+a.Expected)
+// UnknownValue, are the same word.
+func (a Anomaly) Family() [3]string {
+	return [3]string{a.field, cmp.Or(a.valueType, a.Value), a.Expected}
 }
 
 // TypeOf returns a word for the JSON type of a value, which tells different edits of a field apart.
@@ -73,5 +65,5 @@ func TypeOf(value gjson.Result) string {
 }
 
 // MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped, except
-// for the first of each family (see lists.AppendLimited).
+// for the first of each family (see lists.HasRoomFor).
 const MaxAnomalies = 10_000

@@ -115,9 +115,10 @@ func (v Value) Pos() Position {
 // Name returns the name of the value for messages, such as "storage state of N3".
 func (v Value) Name() string { return v.label + v.labelSuffix }
 
-// WithName returns a copy of v with a different name for messages.
-func (v Value) WithName(label string) Value {
-	v.label, v.labelSuffix = label, ""
+// WithName returns a copy of v with a different name for messages. The optional suffix tells the
+// value from others of its kind, which belong to one Anomaly.Family.
+func (v Value) WithName(label string, suffix ...string) Value {
+	v.label, v.labelSuffix = label, strings.Join(suffix, "")
 	return v
 }
 
@@ -140,13 +141,17 @@ func (v Value) AddAnomaly(anomaly Anomaly) {
 		v.row.Errors = append(v.row.Errors, v.label+" is "+anomaly.Value)
 		return
 	}
+	anomaly.field = cmp.Or(anomaly.field, v.label)
+	if !lists.HasRoomFor(*v.anomalies, anomaly, MaxAnomalies, Anomaly.Family) {
+		return
+	}
 	if anomaly.Pos.Source == nil {
 		anomaly.Pos = v.Pos()
 	}
 	if anomaly.Subject == "" {
 		anomaly.Subject = v.Name()
 	}
-	*v.anomalies = lists.AppendLimited(*v.anomalies, anomaly, MaxAnomalies, Anomaly.Family)
+	*v.anomalies = append(*v.anomalies, anomaly)
 }
 
 // ReportInvalid records an InvalidValue anomaly, unless v is omitted. want describes a valid value,

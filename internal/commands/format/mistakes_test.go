@@ -255,6 +255,13 @@ func TestLine_TextAroundDocumentDoesNotTurnTypoIntoTruncation(t *testing.T) {
 	}
 }
 
+func TestLine_TruncatedFileAfterCommentStaysTruncated(t *testing.T) {
+	result := checkWithSlips(t, slip{nodesFile, "{", "// N3 was removed.\n{"}, missingLastBrace)
+	if out := printResult(t, "line", page.Options{}, result); !strings.Contains(out, "truncated") {
+		t.Errorf("the output does not call the file truncated:\n%s", out)
+	}
+}
+
 func TestLine_KeepsALineForEachRepetition(t *testing.T) {
 	duplicates := slip{nodesFile, `"name": "n1",`, strings.Repeat(`"name": "n1",`, 301)}
 	out := printResult(t, "line", page.Options{}, checkWithSlips(t, duplicates))
