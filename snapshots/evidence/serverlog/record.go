@@ -172,6 +172,8 @@ func (r record) decodeDetails(pattern *messagePattern, message *Message) bool {
 		if r.valueAfter(pattern.duration) != "" {
 			message.Kind = ProcessorCaughtUp
 		}
+		_, end, _ := strings.Cut(cutAtAny(r.valueAfter("in range: ["), "]"), "..")
+		message.Number = parseLeadingNumber(end)
 	case AppendWaveFailed:
 		message.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
 	case SegmentSealed:
@@ -209,8 +211,12 @@ func (r record) decodeCause(message *Message) {
 		}
 	case Panicked:
 		message.Subject = r.invocationID()
-	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
+	case ShuttingDown, LogStoreDisabled:
 		message.Reason = lookupReason(string(r))
+	case LeaderElectionFailed:
+		message.Reason = cmp.Or(lookupWriteReason(string(r)), ReasonWriteFailed)
+	case ReconfigurationFailed:
+		message.Reason = lookupWriteReason(string(r))
 		if message.Reason == ReasonLostRace {
 			message.Kind = LogReconfigured
 		}

@@ -26,8 +26,10 @@ error: N4 was removed, but 6 log segments (sealed) still need it
   evidence   metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   evidence   restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies of records on N4 are out of reach. Until the segments are trimmed, do not give a new server force-node-id = 4 unless a step says so: it would count as a member without the records.
+  fix        First: Point restatectl at this cluster, for all steps. That address is right only on the machine of the cluster.
+  fix        export RESTATECTL_ADDRESS=http://127.0.0.1:22110/
   fix        First: Check that all workers have had the same worker.snapshots.destination (not null) since their start. If not, set it first, as in `restate-lint explain absent-nodes/setting-up-a-repository`. That restarts the workers, one at a time. Before each stop, ask `restate-lint whatif --without NODE` on a new capture. Go on only if it says YES, or makes an exception for this restart. After each start, wait until the node is alive. At the end, repeat this check.
-  fix        restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" --address http://127.0.0.1:22110/
+  fix        restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
   fix        Create snapshots and trim the logs, while clients send requests.
   fix        Run: env -u RESTATECTL_ADDRESS restatectl snapshots create --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:22110/
   fix        Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails. If it prints "export in progress", retry later.
