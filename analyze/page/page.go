@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -34,13 +35,23 @@ type Options struct {
 	// it is set, the report on an export may leave out a plan that is not urgent, and print a summary
 	// and this command instead.
 	StepsCommand string
+	// OmitsExamples lists problems without their nodesets and positions, for a summary.
+	OmitsExamples bool
 	// IsReadLocally is set for output that is read on the machine where the command ran, and not
 	// posted elsewhere. Positions then include the path of the capture's directory even if it lies
 	// outside the working directory, so that the reader can open the files.
 	IsReadLocally bool
-	// Width is the terminal width in columns, or 0 if the output is not a terminal.
+	// Width is the number of columns of the terminal on which the output will be read, or 0 if there is
+	// no such terminal.
 	Width int
+	// IsPiped is set if the output gets to that terminal through a pipe, such as that of a pager.
+	IsPiped bool
 }
+
+// IsTerminal reports whether the output goes straight to a terminal. Its reader then also sees
+// standard error, and sees only the last screen. Output that is piped or saved has to be complete
+// by itself, and may be long.
+func (o Options) IsTerminal() bool { return o.Width > 0 && !o.IsPiped }
 
 // A Page is human-readable output as a format-independent list of blocks. RenderText,
 // RenderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each
@@ -53,6 +64,15 @@ type Page struct {
 	// IsComment is set for a report that will be posted, for example on a pull request. Such a page
 	// has no source excerpts and a limited number of problems.
 	IsComment bool
+	// CaptureDir is the directory of the capture that the page describes, for the positions of its
+	// mistakes. It is a result of Options.ShownDir.
+	CaptureDir string
+}
+
+// ShownDir returns dir, the directory of a capture, if positions should begin with it. It returns ""
+// if dir lies outside the working directory and o.IsReadLocally is not set.
+func (o Options) ShownDir(dir string) string {
+	return wording.If(o.IsReadLocally || filepath.IsLocal(dir), dir)
 }
 
 // A BlockKind determines how a block is rendered and which of its fields are used.
@@ -68,6 +88,7 @@ const (
 	StatusBlock    BlockKind = "facts"     // uses StatusRows
 	StepsBlock     BlockKind = "steps"     // steps without branches; uses Steps and InstructionLabel
 	PlanBlock      BlockKind = "plan"      // uses Plan
+	CommandsBlock  BlockKind = "commands"  // uses Commands; for text and Markdown only
 	EventsBlock    BlockKind = "events"    // uses Events
 )
 
@@ -88,6 +109,7 @@ type Block struct {
 	Plan             Plan
 	InstructionLabel string // precedes the instruction of each step; may be empty
 	Events           EventList
+	Commands         []string // shell commands, which the reader copies together
 
 	// Indent and LabelWidth are the block's indentation and the width of its label column, in
 	// terminal columns.

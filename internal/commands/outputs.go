@@ -240,9 +240,9 @@ func (inv *invocation) openOutput(out *output, options format.Options) error {
 	}
 	out.file = file
 	out.writer = &stickyErrorWriter{dest: file}
+	out.options.Text.Width = 0
 	if isTerminal(inv.Stdout) {
 		out.options.Text.Palette = page.Palette{}
-		out.options.Text.Width = 0
 	}
 	return nil
 }
@@ -279,6 +279,9 @@ func (inv *invocation) isRedirected() bool {
 func (inv *invocation) writeAnswer(a page.Answer) error {
 	if err := inv.openOutputs(format.Options{Tool: toolInfo, Text: inv.textStyle()}); err != nil {
 		return err
+	}
+	if len(inv.inputs) == 1 {
+		a.Dir = inv.locate(inv.inputs[0]).Dir
 	}
 	inv.printSummaryIfRedirected(a.Summary)
 	var errs *multierror.Error
@@ -326,6 +329,7 @@ func (r *reportWriter) writeResult(result *diagnosis.Result) {
 
 func (r *reportWriter) finish() {
 	analyze.SortFailures(r.Failures)
+	r.ConfigErrors = r.inv.configErrors
 	for _, printer := range r.printers {
 		r.inv.reportIOError(printer.End(&r.Tally))
 	}

@@ -1,5 +1,11 @@
 package text
 
+import (
+	"cmp"
+
+	"github.com/tidwall/gjson"
+)
+
 // An AnomalyKind classifies how a value differs from what Restate writes.
 type AnomalyKind uint8
 
@@ -35,7 +41,29 @@ type Anomaly struct {
 	// MissingKey is the name of the missing field if the anomaly is an InvalidValue for a field that
 	// is absent from its object. Otherwise it is "".
 	MissingKey string
+
+	field     string // Subject without the node or the log that the value belongs to
+	valueType string // of an InvalidValue; see TypeOf
 }
 
-// MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.
+// Family returns a key that is equal for the anomalies that one repeated edit causes. They have the
+// same field and the same expected form, and their values have the same JSON type or, for an
+// UnknownValue, are the same word.
+func (a Anomaly) Family() [3]string {
+	return [3]string{a.field, cmp.Or(a.valueType, a.Value), a.Expected}
+}
+
+// TypeOf returns a word for the JSON type of a value, which tells different edits of a field apart.
+func TypeOf(value gjson.Result) string {
+	switch {
+	case !value.Exists():
+		return "missing"
+	case value.IsArray():
+		return "array"
+	}
+	return value.Type.String()
+}
+
+// MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped, except
+// for the first of each family (see lists.HasRoomFor).
 const MaxAnomalies = 10_000

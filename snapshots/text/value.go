@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/lists"
 )
 
 // ErrNotJSON is returned by Parse for text that is not valid JSON.
@@ -113,9 +115,10 @@ func (v Value) Pos() Position {
 // Name returns the name of the value for messages, such as "storage state of N3".
 func (v Value) Name() string { return v.label + v.labelSuffix }
 
-// WithName returns a copy of v with a different name for messages.
-func (v Value) WithName(label string) Value {
-	v.label, v.labelSuffix = label, ""
+// WithName returns a copy of v with a different name for messages. The optional suffix tells the
+// value from others of its kind, which belong to one Anomaly.Family.
+func (v Value) WithName(label string, suffix ...string) Value {
+	v.label, v.labelSuffix = label, strings.Join(suffix, "")
 	return v
 }
 
@@ -138,7 +141,8 @@ func (v Value) AddAnomaly(anomaly Anomaly) {
 		v.row.Errors = append(v.row.Errors, v.label+" is "+anomaly.Value)
 		return
 	}
-	if len(*v.anomalies) == MaxAnomalies {
+	anomaly.field = cmp.Or(anomaly.field, v.label)
+	if !lists.HasRoomFor(*v.anomalies, anomaly, MaxAnomalies, Anomaly.Family) {
 		return
 	}
 	if anomaly.Pos.Source == nil {
@@ -156,7 +160,7 @@ func (v Value) ReportInvalid(want string) {
 	if v.IsOmitted() {
 		return
 	}
-	anomaly := Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want}
+	anomaly := Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want, valueType: TypeOf(v.Result)}
 	if !v.Exists() {
 		anomaly.MissingKey = v.pointerToken
 	}

@@ -1,7 +1,6 @@
 package format
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,7 +14,9 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // A noteKind classifies a captureNote. CI formats use it in place of a rule id.
@@ -23,6 +24,7 @@ type noteKind string
 
 const (
 	statusNote     noteKind = "health"
+	decisionNote   noteKind = "decision"
 	ruleCrashNote  noteKind = "crashed"
 	notCheckedNote noteKind = "not-checked"
 	failedNote     noteKind = "failed"
@@ -62,9 +64,9 @@ func (n captureNote) isResult(result *diagnosis.Result) bool {
 }
 
 // captureNotes returns what CI formats report about a capture apart from its findings. The first
-// note is the verdict on the cluster's status. The following ones cover why the capture failed or
-// was not checked (see outcomeNotes), crashed rules, missing or unreadable documents, and the rules
-// that lacked a document.
+// note is the verdict on the cluster's status. The following ones cover the decision of a gate, why
+// the capture failed or was not checked (see outcomeNotes), crashed rules, missing or unreadable
+// documents, and the rules that lacked a document.
 func captureNotes(result *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(result.Health)
@@ -73,8 +75,13 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	}
 	legend := report.Legend(page.Options{}, result.NodeNames, report.InvolvedNodes(&result.Result))
 	verdict := appendStep(result.Verdict.WithCaveats(), wording.If(result.Verdict.Severity > 0, legend))
-	verdict = appendStep(verdict, firstStepText(result.Steps))
 	notes := []captureNote{{kind: statusNote, fingerprint: "health", name: "health", severity: severity, text: verdict}}
+	if result.Decision != nil {
+		notes = append(notes, captureNote{
+			kind: decisionNote, fingerprint: "decision", name: "decision", severity: lint.Note,
+			text: strings.Join(result.Decision, " "),
+		})
+	}
 	notes = append(notes, outcomeNotes(result)...)
 	for _, rule := range result.RuleResults {
 		if rule.State == analyze.Crashed {
@@ -91,7 +98,7 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	if len(result.Mistakes()) > 0 {
 		gaps = slices.DeleteFunc(slices.Clone(gaps), analyze.ListedGap.IsUnreadable)
 	}
-	notes = slices.Concat(notes, mistakeNotes(result), gapNotes(gaps))
+	notes = slices.Concat(notes, mistakeNotes(result, result.Mistakes()), gapNotes(gaps))
 	for _, absent := range report.MissingDocuments(&result.Result) {
 		notes = append(notes, captureNote{
 			kind:        undecidedNote,
@@ -103,22 +110,29 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	return notes
 }
 
-// mistakeNotes returns a note for each mistake in the exported files of result.
-func mistakeNotes(result *diagnosis.Result) (notes []captureNote) {
+// mistakeNotes returns a note for each place in the files of result that has one of the given
+// mistakes.
+func mistakeNotes(result *diagnosis.Result, mistakes documents.Mistakes) (notes []captureNote) {
 	counts := make(map[string]int)
-	for _, m := range result.Mistakes() {
+	for _, m := range mistakes.Occurrences() {
 		// The fingerprint omits the line number, so that it stays the same if earlier lines are edited.
-		fingerprint := "gap/" + report.FormatGapSource(analyze.ListedGap{Kind: m.Key, Source: m.Pos.File})
+		pos := m.Position()
+		fingerprint := "gap/" + report.FormatGapSource(analyze.ListedGap{Kind: escape.Sanitize(m.Key), Source: pos.File})
 		if counts[fingerprint]++; counts[fingerprint] > 1 {
 			fingerprint += fmt.Sprintf("/%d", counts[fingerprint])
 		}
-		message := m.Text + wording.If(m.IsUnknownValue, ". A newer Restate release may have written it")
+		message := m.Statement("") + suspectNewerRelease(m)
 		notes = append(notes, captureNote{
-			kind: unreadableNote, fingerprint: fingerprint, name: fingerprint, severity: lint.Error, pos: m.Pos,
-			text: message + wording.If(result.Archive != "", " (in "+m.Pos.String()+")"),
+			kind: unreadableNote, fingerprint: fingerprint, name: fingerprint, severity: lint.Error, pos: pos,
+			text: message + wording.If(result.Archive != "", " (in "+pos.String()+")"),
 		})
 	}
 	return notes
+}
+
+// suspectNewerRelease returns a sentence to append to the description of an unknown value, or "".
+func suspectNewerRelease(m documents.Gap) string {
+	return wording.If(m.IsUnknownValue(), ". A newer Restate release may have written it")
 }
 
 // gapNotes returns a note for each document that a file of the capture should supply, but that is
@@ -135,7 +149,10 @@ func gapNotes(gaps []analyze.ListedGap) (notes []captureNote) {
 		if gap.Source == "" || report.IsExpectedGap(gap) {
 			continue
 		}
-		note := captureNote{fingerprint: fingerprint, pos: cmp.Or(gap.Pos, text.Position{File: gap.Source})}
+		note := captureNote{fingerprint: fingerprint, pos: text.Position{File: gap.Source}}
+		if gap.Mistake != nil {
+			note.pos, gap.Reason = gap.Mistake.Position(), gap.Mistake.Statement("")
+		}
 		if gap.IsUnreadable() {
 			note.kind = unreadableNote
 			note.name = fingerprint
