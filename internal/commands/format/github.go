@@ -131,7 +131,7 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 		all = addStatus(all, result, status)
 	}
 	if result.Decision != nil {
-		level := map[bool]lint.Severity{true: lint.Note, false: lint.Error}[result.Outcome.State == outcome.Passed]
+		level := errorIf(result.Outcome.State != outcome.Passed)
 		all = append(all, githubLine{lint.Error, decisionUrgency, level, "", decisionNote.title(), result.Decision})
 	}
 	for i := range all {
@@ -244,4 +244,12 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report
 	}
 	_, err := io.WriteString(w, out.String())
 	return err
+}
+
+// errorIf returns lint.Error if fails is true, and lint.Note otherwise.
+func errorIf(fails bool) lint.Severity {
+	if fails {
+		return lint.Error
+	}
+	return lint.Note
 }
