@@ -123,7 +123,7 @@ func TestLimit_EvidenceMarksUnmeasuredAnswers(t *testing.T) {
 // The limits are derived from the table, and must never allow a release that failed in it.
 func TestLimits_RejectEveryMeasuredFailure(t *testing.T) {
 	failures := 0
-	for _, r := range allRows().where((*row).hasRun) {
+	for _, r := range allRows().where((*row).writerWorked) {
 		var limits []Limit
 		if rules := RuleBookLimit(); r.activity() == rules.ID {
 			limits = append(limits, rules)

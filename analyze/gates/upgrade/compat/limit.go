@@ -119,7 +119,7 @@ func (l Limit) withDocumentation(match func(documentedLimit) bool) Limit {
 // measurement, so the one that allowed the longest rollback applies. For storage features, use
 // StorageLimit.
 func FeatureLimit(kind Kind, name string) (limit Limit) {
-	rows := measured().where(func(r *row) bool { return r.hasRun() && slices.Contains(r.features[kind], name) })
+	rows := measured().where(func(r *row) bool { return r.writerWorked() && slices.Contains(r.features[kind], name) })
 	// The log of a new cluster has no migration to a partition feature, so it is easier to replay.
 	upgraded := rows.where(func(r *row) bool { return r.wasUpgraded() })
 	if kind == PartitionFeature && len(upgraded) > 0 {
@@ -149,7 +149,7 @@ func StorageLimit(names []string) Limit {
 	t := measured()
 	// A newly provisioned cluster is left out, because its cluster features restrict it as well.
 	rows := t.where(func(r *row) bool {
-		return r.hasRun() && r.wasUpgraded() && len(t.addedFeatures(r, StorageFeature)) > 0
+		return r.writerWorked() && r.wasUpgraded() && len(t.addedFeatures(r, StorageFeature)) > 0
 	})
 	exact := rows.where(func(r *row) bool { return slices.Equal(r.features[StorageFeature], names) })
 	if len(exact) > 0 {
@@ -188,7 +188,7 @@ func (t table) strictestStorageLimit(names []string) Limit {
 // no such release creates these features.
 func NewStoreLimit(names []string, newest cluster.Release) (limit Limit) {
 	rows := measured().where(func(r *row) bool {
-		return r.hasRun() && !r.wasUpgraded() && len(r.options) == 0 && r.release.Minor <= newest.Minor &&
+		return r.writerWorked() && !r.wasUpgraded() && len(r.options) == 0 && r.release.Minor <= newest.Minor &&
 			slices.Equal(r.features[StorageFeature], names)
 	})
 	if len(rows) > 0 {
@@ -203,7 +203,7 @@ func NewStoreLimit(names []string, newest cluster.Release) (limit Limit) {
 // replicas that have to replay the rules.
 func RuleBookLimit() Limit {
 	l := Limit{ID: "concurrency-rules", since: cluster.ConcurrencyRules.Since(), source: "Restate's source code"}
-	if rows := allRows().where(func(r *row) bool { return r.hasRun() && r.activity() == l.ID }); len(rows) > 0 {
+	if rows := allRows().where(func(r *row) bool { return r.writerWorked() && r.activity() == l.ID }); len(rows) > 0 {
 		// the oldest writer, because the data of newer ones has other limits too
 		l.works, l.failure = rows[0].bounds()
 	}
@@ -213,7 +213,7 @@ func RuleBookLimit() Limit {
 // optionRows returns the measurements of option that are closest to the release running: those of
 // that release, else those of its minor release, else all.
 func optionRows(option string, running cluster.Release) table {
-	rows := measured().where(func(r *row) bool { return r.isAbout(option) && r.hasRun() })
+	rows := measured().where(func(r *row) bool { return r.isAbout(option) && r.writerWorked() })
 	if same := rows.where(func(r *row) bool { return r.release == running.Base() }); len(same) > 0 {
 		return same
 	}
@@ -248,7 +248,7 @@ func OptionLimit(option string, running cluster.Release) (limit Limit) {
 func UpgradeFailure(option string, from, to cluster.Release) string {
 	for _, r := range measured().where(func(r *row) bool { return r.isAbout(option) && IsSameMinor(r.release, from) }) {
 		last := r.trials[len(r.trials)-1]
-		if r.hasRun() && !last.works() && !IsSameMinor(from, to) && IsSameMinor(last.release, to) {
+		if r.writerWorked() && !last.works() && !IsSameMinor(from, to) && IsSameMinor(last.release, to) {
 			return fmt.Sprintf("measured: after %v with this option, %s", r.release, last.describe())
 		}
 	}
@@ -259,7 +259,7 @@ func UpgradeFailure(option string, from, to cluster.Release) string {
 // enabled. It returns "" if there was none, or if the option's prerequisites failed without it.
 func StartFailure(option string, release cluster.Release) string {
 	release = release.Base()
-	failed := measured().where(func(r *row) bool { return r.release == release && !r.hasRun() })
+	failed := measured().where(func(r *row) bool { return r.release == release && !r.writerWorked() })
 	for _, r := range failed.where(func(r *row) bool { return r.isAbout(option) }) {
 		isPrerequisite := func(other *row) bool { return slices.Equal(other.options, r.options[:len(r.options)-1]) }
 		i := slices.IndexFunc(r.trials, func(t trial) bool { return t.release == release })

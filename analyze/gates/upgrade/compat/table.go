@@ -71,9 +71,9 @@ func (r *row) bounds() (oldest cluster.Release, failure trial) {
 	return oldest, trial{}
 }
 
-// hasRun reports whether r.release itself worked with the options. If it did not, the row shows
+// writerWorked reports whether r.release itself worked with the options. If it did not, the row shows
 // nothing about other releases.
-func (r *row) hasRun() bool { return slices.Contains(r.trials, trial{r.release, "works"}) }
+func (r *row) writerWorked() bool { return slices.Contains(r.trials, trial{r.release, "works"}) }
 
 // wasUpgraded reports whether another release than r.release provisioned the cluster.
 func (r *row) wasUpgraded() bool { return r.origin != r.release }
