@@ -19,8 +19,8 @@ type rowRef struct {
 	number   int
 }
 
-// Pos returns the source position of the row. Its JSON pointer is the zero-based row index, even if
-// the result is not a JSON array.
+// Pos returns the position of the row in its source file. The JSON pointer of that position is the
+// zero-based index of the row, such as "/3", even if the file is not a JSON array.
 func (r *rowRef) Pos() text.Position { return r.document.Pos(r.offset, "/"+strconv.Itoa(r.number)) }
 
 // comparePos orders rows by source name, then by byte offset.
@@ -43,20 +43,22 @@ type Observation struct {
 	// EndedGeneration is the generation of the target's process that the observer knows to have
 	// shut down. It is 0 unless Reason is ShutDown and the error names that process.
 	EndedGeneration uint32
-	// reasonIfHTTPS is the reason that the error implies if the target has an https:// address. It
-	// replaces Reason once that is known.
+	// reasonIfHTTPS is what the error of the request means if the target has an https:// address.
+	// It replaces Reason once the target is known to have such an address.
 	reasonIfHTTPS FailureReason
 	// FromClient is set if restatectl contacted the target from the machine that took the capture.
 	// Nodes may be able to reach a target that restatectl cannot.
 	FromClient bool
-	// Direct is set if the target was contacted. Otherwise the state came by gossip, and the
-	// observer may be unable to reach the target.
+	// Direct is set if the observer tried to contact the target. Otherwise the observer learned the
+	// state through gossip, the exchange of liveness data among nodes, and may be unable to reach
+	// the target.
 	//
-	// A direct observation of a node by itself records a query that fanned out to all nodes: the
-	// observer reached every node that it does not report as Offline.
+	// If Observer and Target are the same node, Direct means that this node sent a query to all
+	// nodes. It reached every node that it does not report as Offline.
 	Direct bool
-	// FromOwnAddress is set for a gossip state that was queried at the target's own address. It is
-	// the target's view of itself, unless that address leads to a different node.
+	// FromOwnAddress is set if the state comes from the SQL table "nodes", and the query was sent
+	// to the target's own address. The state is then the target's view of itself, unless a
+	// different node responds at that address.
 	FromOwnAddress bool
 	// IsMetadataMember is set if the target reports being a member of the metadata cluster. For an
 	// offline target it is inferred from the metadata-server role.
@@ -81,29 +83,32 @@ type Observation struct {
 	Uptime time.Duration
 }
 
-// MayBeOutdated reports whether the observation shows the node as running, but comes from a row of
-// `restatectl status` with "ERR!" in place of the node's own response. Such a row can still show
-// the uptime of a process that has just exited (Restate 1.8.1).
+// MayBeOutdated reports whether the observation shows the target as running, although the target
+// may have just exited. That is the case for a row of `restatectl status` that has "ERR!" in place
+// of the node's own response. Such a row can still show the uptime of the process that exited
+// (Restate 1.8.1).
 func (o *Observation) MayBeOutdated() bool { return o.metadataStatus == "err!" && o.State.IsRunning() }
 
-// IsFromTableQuery reports whether the observation comes from restatectl's warning that the result
-// of a SQL query lacks the rows of the target. The capture script sends these queries after its
-// probes of the nodes.
+// IsFromTableQuery reports whether the observation was derived from a warning about a SQL query.
+// restatectl prints such a warning if the target's rows are missing from the result. The capture
+// script sends these queries after it has probed the nodes, so the observation is newer than those
+// probes.
 func (o *Observation) IsFromTableQuery() bool {
 	return o.document != nil && o.document.Kind == kindWarnings
 }
 
 func showsRunning(observation Observation) bool { return observation.State.IsRunning() }
 
-// showsMetadataRole reports whether a running metadata server reported being a voter or on standby.
+// showsMetadataRole reports whether the observation shows a running node whose metadata server is
+// either a voting member of the metadata store or on standby.
 func showsMetadataRole(observation Observation) bool {
 	hasRole := observation.IsMetadataMember || observation.IsStandby
 	return hasRole && observation.State.IsRunning()
 }
 
-// newStatusDocument returns a document of the kind StatusOutput for the given source. It serves as
-// the origin of liveness observations that are not rows of a captured SQL query, such as those from
-// `restatectl status`.
+// newStatusDocument wraps the given source in a document of the kind StatusOutput. Each observation
+// refers to a document for its position. This one is for observations that do not come from a SQL
+// query, such as the rows of `restatectl status`.
 func newStatusDocument(source *text.Source) *documents.Document {
 	return &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
 }
@@ -151,25 +156,29 @@ func (obs Observations) MetadataMembers() (members []cluster.NodeID) {
 	return members
 }
 
-// IsStandby reports whether the metadata server of node id reports that it is not a voter. Its
-// peers may still consider it a member.
+// IsStandby reports whether the metadata server of node id says that it is on standby, which means
+// that it has no vote in the metadata store. The other metadata servers may still count it as a
+// member.
 func (obs Observations) IsStandby(id cluster.NodeID) bool {
 	return slices.ContainsFunc(obs.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
 }
 
-// IsUnprovisioned reports whether the metadata server of node id waits to be provisioned.
+// IsUnprovisioned reports whether the metadata server of node id is waiting for the cluster to be
+// provisioned. A server does that only if it started with an empty data directory.
 func (obs Observations) IsUnprovisioned(id cluster.NodeID) bool {
 	return slices.ContainsFunc(obs.ForTarget(id), func(o Observation) bool { return o.IsUnprovisioned })
 }
 
-// ShowsMetadataRole reports whether the metadata server of node id reported that it is a voter or
-// on standby.
+// ShowsMetadataRole reports whether node id was seen running with a metadata server that is either
+// a voting member of the metadata store or on standby.
 func (obs Observations) ShowsMetadataRole(id cluster.NodeID) bool {
 	return slices.ContainsFunc(obs.ForTarget(id), showsMetadataRole)
 }
 
-// HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
-// shows the node as a metadata member. The row may have reported it as a standby.
+// HasUnparsedStatus reports whether a parse error leaves it open whether node id is a member of the
+// metadata store. That is the case if the node's row in `restatectl status` could not be parsed,
+// and no other observation shows the node as a member. The unparsed row may have said that the node
+// is on standby.
 func (obs Observations) HasUnparsedStatus(id cluster.NodeID) bool {
 	isUnparsed := func(o Observation) bool {
 		return o.document.Kind == documents.StatusOutput && o.State == "" && !o.Reason.IsTLSFailure()
@@ -195,8 +204,9 @@ func (obs Observations) RestartedDuringCapture(id cluster.NodeID) bool {
 	return first > 0 && last > first
 }
 
-// finalize infers missing observers and sorts the observations. queriedNode is the node that served
-// the SQL queries, or 0 if the capture record does not name it.
+// finalize prepares the observations for use, after all of them have been read: it fills in the
+// missing observers, and sorts the list. queriedNode is the node to which the capture sent its SQL
+// queries, or 0 if the capture does not record that.
 func (obs Observations) finalize(queriedNode cluster.NodeID) {
 	obs.inferObservers(queriedNode)
 	slices.SortFunc(obs, func(a, b Observation) int {
@@ -205,7 +215,8 @@ func (obs Observations) finalize(queriedNode cluster.NodeID) {
 	})
 }
 
-// A livenessView identifies the rows of the table nodes that one query returned.
+// A livenessView identifies the result of one query of the SQL table "nodes". That result shows
+// which nodes the responding node considers alive.
 type livenessView struct {
 	document *documents.Document
 	// addressee is the node to whose address the query was sent, or 0 if the rows do not name it.
@@ -243,7 +254,8 @@ func (obs Observations) inferObservers(queriedNode cluster.NodeID) {
 	}
 }
 
-// aliveNodesByView returns the nodes that each result of the table nodes shows as running.
+// aliveNodesByView returns, for each query of the SQL table "nodes", the nodes that its result
+// lists as running.
 func (obs Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
 	alive := make(map[livenessView][]cluster.NodeID)
 	for i := range obs {
@@ -267,9 +279,9 @@ func (obs Observations) deleteUnreached(nodes []cluster.NodeID) []cluster.NodeID
 	return slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })
 }
 
-// chooseObserver returns which of the candidates served a query that was sent to the node
-// addressee. That is the addressee if it is a candidate, or else the only candidate. Otherwise the
-// result is 0.
+// chooseObserver determines which node responded to a query. addressee is the node to whose address
+// the query was sent, and candidates are the nodes that can have responded. It returns addressee if
+// that is a candidate. Otherwise it returns the only candidate, or 0 if there is not exactly one.
 func chooseObserver(addressee cluster.NodeID, candidates []cluster.NodeID) cluster.NodeID {
 	switch {
 	case slices.Contains(candidates, addressee):

@@ -14,37 +14,45 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A run is the planner's state while it adds steps to one branch of a plan: the queued actions, the
-// steps so far, and the model after these steps. A copy is independent of the original, because
-// each list is either replaced, or appended to only after slices.Clip.
+// A run holds the planner's state while it turns actions into the steps of a plan: the actions that
+// are still queued, the steps so far, and a model of the cluster after those steps.
+//
+// A plan can fork into two branches, for the cases that old disks still exist or are lost. Each
+// branch has its own run. The planner also clones a run in order to try a step that it may discard.
+// A clone does not affect the original, because each slice is either replaced as a whole, or
+// appended to only after slices.Clip.
 type run struct {
 	model model
-	// branch and when are those of the next steps. They are empty before the fork.
+	// branch is the branch to which new steps belong, and when is the text that tells the operator
+	// in which case to take that branch. Both are empty until the plan forks.
 	branch actions.Branch
 	when   message.Message
 	// goals are all goals of the plan. The other fields refer to them by their indexes.
 	goals []remedies.Goal
 	// stageStart is the index in done of the first step of the current stage.
 	stageStart int
-	// outageGoals are the goals of the current stage that describe an outage, and waitingGoals
-	// those with an action that is left to the next report.
+	// outageGoals are the goals of the current stage that repair an outage. waitingGoals are the
+	// goals with an action that gets no step in this plan, because it has to wait for a new
+	// capture.
 	outageGoals, waitingGoals []int
-	// asksForOldDisk is true if the current stage has an action of phaseUseOldDisks.
+	// asksForOldDisk is true if an action of the current stage asks the operator to bring back an
+	// old disk.
 	asksForOldDisk bool
 	// wasOutageOver caches the result of isOutageOver for the first outageCheckedAt steps.
 	wasOutageOver   bool
 	outageCheckedAt int
-	// needsFork is true once the run has stopped at an action for which mustForkAt is true.
+	// needsFork is true once the run has stopped at an action that depends on whether old disks
+	// still exist (see mustForkAt).
 	needsFork bool
 	// queue holds the actions of the current stage that have no step yet, in order.
 	queue []queuedAction
 	done  []doneStep
 	// assignments link the goals of the current stage to their steps.
 	assignments []assignment
-	// refusals are the actions that replaced a step which was withheld for only some logs. Each states
-	// why its Args.Logs cannot be sealed or trimmed.
+	// refusals explain why a step was withheld for some logs, although it may proceed for the
+	// others. Each is an action that states why its Args.Logs cannot be sealed or trimmed.
 	refusals actions.List
-	// hasEnded is true after a step that ends the plan. It is the last of done.
+	// hasEnded is true if the last step in done ends the plan, so that no step may follow it.
 	hasEnded bool
 }
 
@@ -65,19 +73,20 @@ type queuedAction struct {
 	follows int
 }
 
-// A doneStep is a step that the run has applied to its model.
+// A doneStep is a step that has been added to the plan, together with its action and with the model
+// of the cluster before the step.
 type doneStep struct {
 	placed *placedStep
 	action actions.Action
 	before model
-	// prerequisites are the indexes of the steps that establish its preconditions, and follows is
-	// as in a queuedAction.
+	// prerequisites are the indexes in run.done of the steps that establish the preconditions of
+	// this step. follows is the index of the step that this step completes, or noStep.
 	prerequisites []int
 	follows       int
 }
 
-// An assignment records which goals a step serves. step is an index in run.done, and goals are
-// indexes in run.goals.
+// An assignment links a step to the goals that need it, so that a report can list the step with the
+// findings of those goals. step is an index in run.done, and goals are indexes in run.goals.
 type assignment struct {
 	step   int
 	goals  []int
@@ -112,9 +121,12 @@ const maxSteps = 50
 
 func (r *run) isStageFull() bool { return len(r.done)-r.stageStart >= maxSteps }
 
-// planStage adds the steps of one stage. members are the indexes of the stage's goals in r.goals.
-// If the stage forks, it returns a new run for the branch DiskKept, followed by r, which has become
-// the branch DiskLost. Otherwise it returns only r.
+// planStage adds the steps for one stage, which is a section of the plan whose actions are ordered
+// together. members are the indexes in r.goals of the goals that belong to the stage.
+//
+// Normally it returns only r. If the steps depend on whether old disks still exist, the plan forks,
+// and planStage returns two runs. The first is a new run for the branch DiskKept. The second is r,
+// which continues as the branch DiskLost.
 func (r *run) planStage(members []int) []*run {
 	r.beginStage(members)
 	straight := r.clone() // an attempt without a fork
@@ -138,8 +150,9 @@ func (r *run) planStage(members []int) []*run {
 	return []*run{r}
 }
 
-// beginStage queues the actions of the goals with the indexes members, and resets the fields that
-// describe the current stage.
+// beginStage prepares r for a new stage of the plan: it resets the fields that describe the current
+// stage, and queues the actions of the stage's goals. members are the indexes of those goals in
+// r.goals.
 func (r *run) beginStage(members []int) {
 	r.stageStart = len(r.done)
 	r.assignments = nil
@@ -153,7 +166,8 @@ func (r *run) beginStage(members []int) {
 	})
 }
 
-// planQueue adds the steps for the queued actions, until none is left or the run needs a fork.
+// planQueue turns the queued actions into steps, in order. It stops when the queue is empty, or at
+// an action for which the plan has to fork (see r.needsFork).
 func (r *run) planQueue() {
 	for len(r.queue) > 0 && !r.needsFork {
 		if r.planReturnBeforeRestarts() {
@@ -175,13 +189,15 @@ func (r *run) planQueue() {
 	}
 }
 
-// maxRefusals limits the length of run.refusals, and thus how often an action is retried with fewer
-// logs.
+// maxRefusals limits how often the planner retries an action for the remaining logs, after it had
+// to withhold the action for some logs. Each retry adds one element to run.refusals.
 const maxRefusals = 6
 
-// placeOrExplain adds the step for action, after the steps that establish its preconditions. If a
-// precondition cannot be established, it queues the refusal instead. If the refusal concerns only
-// some logs, and the action is worth doing for the others, it also queues the action again.
+// placeOrExplain adds the step for action, preceded by the steps that establish its preconditions.
+//
+// If a precondition cannot be established, it adds none of these steps. It queues a refusal
+// instead: an action that tells the operator why the step is withheld. If the refusal concerns only
+// some logs, and the action is useful for the other logs, it also queues the action again.
 func (r *run) placeOrExplain(action queuedAction) {
 	attempt := r.clone()
 	unrepaired := attempt.place(action, 0)
@@ -198,10 +214,13 @@ func (r *run) placeOrExplain(action queuedAction) {
 	}
 }
 
-// dropBlockedLogs removes from action the logs for which an earlier step was withheld (see
-// run.refusals). It queues each refusal that caused a removal, so that the plan explains the gap.
-// It returns false if no log remains, so that the action needs no step. It changes only actions
-// whose catalog entry sets isPerLog.
+// dropBlockedLogs narrows action to the logs for which it can still proceed, and reports whether
+// any such log remains. If none does, the action needs no step.
+//
+// A log is removed if the planner has already withheld a step for it (see run.refusals). The
+// explanation for that log is then queued, so that the plan says why the log is left out. An action
+// that cannot be applied to single logs (see definition.isPerLog) stays unchanged, and the result
+// is true.
 func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	if len(r.refusals) == 0 || !definitionOf(action.Kind).isPerLog {
 		return true
@@ -225,9 +244,9 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	return len(logs) > 0
 }
 
-// mergeGoals returns the queue for one stage: the actions of its goals, in the order of their
-// steps. Actions that one step can carry out are merged. members are the indexes of the stage's
-// goals in goals.
+// mergeGoals collects the actions of some goals into a queue, sorted in the order in which their
+// steps should be taken. Actions that a single step can carry out are merged into one. members are
+// the indexes in goals of the goals to include.
 func mergeGoals(goals []remedies.Goal, members []int) (queue []queuedAction) {
 	type request struct {
 		action     *actions.Action
@@ -256,9 +275,11 @@ func mergeGoals(goals []remedies.Goal, members []int) (queue []queuedAction) {
 	return queue
 }
 
-// ranks returns the place of each action in the order of a stage. That is the place of its kind in
-// the catalog, except that an independent action stays directly behind the action that it follows
-// in the list, or else directly before the next one.
+// ranks returns a sort key for each action in list. The keys determine the order of the steps.
+//
+// Normally the key is the result of rankOf. The exception is an independent action, whose step can
+// be taken at any time. It stays with its neighbors in list: it sorts directly after the preceding
+// action that is not independent or, if there is none, directly before the next such action.
 func ranks(list actions.List) []int {
 	ranks := make([]int, len(list))
 	anchor := slices.IndexFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
@@ -278,10 +299,14 @@ func ranks(list actions.List) []int {
 	return ranks
 }
 
-// rankOf returns the sort key of an action: the index of its kind in the catalog, multiplied to
-// leave gaps. There are two exceptions. An action that itself sets RiskRestart directly follows
-// RecaptureNodes, so that the operator reads it before the repairs. A NoKnownRepair with
-// RiskCommand precedes the final steps that refer the operator to another report.
+// rankOf returns the sort key that determines the position of an action's step. Steps normally
+// follow the order in which the catalog lists their kinds. The keys have gaps, so that other
+// actions can be sorted in between.
+//
+// There are two exceptions. An action that warns against restarts (RiskRestart) sorts directly
+// after RecaptureNodes, so that the operator reads the warning before the repairs. A NoKnownRepair
+// action that warns against a command (RiskCommand) sorts before the final steps, which refer the
+// operator to another report.
 func rankOf(action *actions.Action) int {
 	const spacing = 4 // leaves a rank on either side of each kind, and one halfway to the next
 	if action.Risk == actions.RiskRestart {
@@ -293,7 +318,9 @@ func rankOf(action *actions.Action) int {
 	return spacing * definitionOf(action.Kind).index
 }
 
-// enqueue adds an action to the queue, or merges it with a queued one that has the same key.
+// enqueue inserts action into the queue, at the position that its rank determines. If a queued
+// action can share a step with it, the two are merged. goals and follows become the fields of the
+// queuedAction with these names.
 func (r *run) enqueue(action actions.Action, goals []int, follows int) {
 	queued := r.withdraw(action, goals)
 	queued.follows = follows
@@ -307,8 +334,9 @@ func (r *run) enqueue(action actions.Action, goals []int, follows int) {
 	r.queue = slices.Insert(slices.Clone(r.queue), i, queued)
 }
 
-// withdraw returns action, merged with the queued action that has the same key, if there is one. It
-// takes that one out of the queue.
+// withdraw converts action to a queuedAction that serves the given goals, without queuing it. If
+// the queue contains an action that can share a step with it, withdraw removes that action from the
+// queue and merges it into the result, so that the plan does not get the step twice.
 func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
 	var askers []int
 	key := keyOf(&action)
@@ -322,8 +350,9 @@ func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
 	return queuedAction{Action: action, rank: rankOf(&action), goals: goals, askers: askers, follows: noStep}
 }
 
-// reuseEarlierStep reports whether the action is already done, and so needs no new step. If an
-// earlier step did it, that step is assigned to the goals of the action.
+// reuseEarlierStep reports whether action needs no new step, because an earlier step has achieved
+// its effect, or because the effect already held in the capture. In the first case, it records that
+// the earlier step also serves the goals of action.
 func (r *run) reuseEarlierStep(action queuedAction) bool {
 	var step int
 	switch isDone := definitionOf(action.Kind).isDone; {
@@ -343,8 +372,9 @@ func (r *run) reuseEarlierStep(action queuedAction) bool {
 	return true
 }
 
-// stepThatAchieved returns the index of the latest step before which holds was false, or noStep.
-// holds must be true in the present model.
+// stepThatAchieved returns the index in r.done of the step that most recently made the predicate
+// holds true. It returns noStep if the predicate was true from the beginning. The predicate must be
+// true for the current model, r.model.
 func (r *run) stepThatAchieved(holds func(*model) bool) int {
 	for i := len(r.done) - 1; i >= 0; i-- {
 		if definitionOf(r.done[i].action.Kind).effect != nil && !holds(&r.done[i].before) {
@@ -354,13 +384,17 @@ func (r *run) stepThatAchieved(holds func(*model) bool) int {
 	return noStep
 }
 
-// maxDepth limits how many steps can wait for each other's preconditions.
+// maxDepth limits the recursion of place, in which a step needs an earlier step to establish a
+// precondition, that step needs another one, and so on.
 const maxDepth = 8
 
-// place adds a step for the action, after the steps that establish its preconditions. If a
-// precondition cannot be established, it returns the action that the plan should print instead, and
-// the caller must discard the run. depth is the depth of the recursion: the number of steps that
-// wait for this one.
+// place adds the step for action, preceded by the steps that establish its preconditions. It adds
+// no step for an action that is already done, that has to wait for a new capture, or at which the
+// plan has to fork. depth is the depth of the recursion, and is 0 for an action from the queue.
+//
+// The result is normally nil. If a precondition cannot be established, the result is an action that
+// explains this, for the plan to print instead. The caller must then discard r, which may contain
+// steps that only prepared the withheld step.
 func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
 	entry := definitionOf(action.Kind)
 	start := len(r.done)
@@ -415,9 +449,12 @@ func (r *run) withNextTrim(action queuedAction) queuedAction {
 	return action
 }
 
-// placeAll merges and orders the actions of list, and calls place for each, without waiting for the
-// queued actions. The new steps are assigned to the given goals. It stops at the first action that
-// cannot be placed. depth and the result are as for place.
+// placeAll adds the steps for the actions in list at once, ahead of the queued actions. It merges
+// and sorts the actions, and calls place for each one, passing on depth. The new steps serve the
+// given goals.
+//
+// If an action cannot be placed, placeAll stops and returns the explanation that place returned.
+// Otherwise it returns nil.
 func (r *run) placeAll(list actions.List, goals []int, depth int) (unrepaired *actions.Action) {
 	for _, merged := range mergeGoals([]remedies.Goal{{Actions: list}}, []int{0}) {
 		action := r.withdraw(merged.Action, goals)
@@ -444,7 +481,9 @@ func (r *run) prerequisitesOf(action *actions.Action, start int) (prerequisites 
 	return prerequisites
 }
 
-// apply adds the step for an action whose preconditions hold, and applies its effect to the model.
+// apply appends the step for action to the plan, and updates r.model to the state of the cluster
+// after that step. The caller must have established the action's preconditions. prerequisites are
+// the indexes in r.done of the steps that did so.
 func (r *run) apply(action queuedAction, prerequisites []int) {
 	entry := definitionOf(action.Kind)
 	before := r.model
@@ -466,13 +505,19 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	})
 }
 
-// neededStarts returns, in ascending order, the nodes that earlier steps have started or repaired,
-// and that must really work before the step for action. The model assumes that every start succeeds,
-// but a real node may stay down. The operator then has to skip the step, which would fail or do harm.
+// neededStarts returns, in ascending order, the nodes that the operator must see running before
+// taking the step for action. These are nodes that earlier steps have started or repaired. The
+// planner assumes that every start succeeds, but if a real node stays down, a step that depends on
+// it would fail or do harm.
 //
-// A step needs these nodes if one of its preconditions would fail without them, and without the
-// earlier steps that need them. It also needs the nodes that its prerequisites need, because the
-// operator may have skipped those steps. prerequisites are indexes in r.done.
+// To find out, it evaluates the preconditions of action as if all those nodes had stayed down, and
+// the operator had skipped the steps that need them. If a precondition then fails, it returns all
+// those nodes. Otherwise, and for a step of a fixed procedure, it returns the nodes that the step's
+// prerequisites need. prerequisites are indexes in r.done.
+//
+// The result is nil for a step that is meant for the case that a start fails. It is also nil for a
+// step that does not change the cluster, such as a wait, unless that step is part of a maintenance
+// operation (see definition.isMaintenance).
 func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []cluster.NodeID) {
 	entry := definitionOf(action.Kind)
 	started := r.model.repaired
@@ -498,8 +543,9 @@ func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []c
 	return needed
 }
 
-// originOf returns the preliminary origin of the step for action. Plan.recordStage later sets its
-// stage, and narrows its goals.
+// originOf returns the StepOrigin of the step for action, which records why the step is in the
+// plan. The result is incomplete: Plan.recordStage later sets the field Stage, and may remove some
+// of the Goals.
 func (r *run) originOf(action queuedAction) StepOrigin {
 	origin := StepOrigin{Goals: action.goals}
 	if r.branch == actions.DiskKept {
@@ -508,8 +554,9 @@ func (r *run) originOf(action queuedAction) StepOrigin {
 	return origin
 }
 
-// rulesEndedBy returns, in ascending order, the rules whose findings should disappear after the
-// step for action, because it is the last action that they ask for.
+// rulesEndedBy returns, in ascending order, the ids of the rules whose findings should be gone once
+// the operator has taken the step for action. A finding should be gone if action is the last of the
+// actions that repair it.
 func (r *run) rulesEndedBy(action queuedAction) (rules []string) {
 	for _, i := range action.askers {
 		goal := r.goals[i]
@@ -523,18 +570,21 @@ func (r *run) rulesEndedBy(action queuedAction) (rules []string) {
 	return lists.SortedUnion(rules)
 }
 
-// applyProcedure adds one step for each action of a fixed procedure, in order. No action is merged
-// with another, or left out. The parameter follows is the index in r.done of the step that the
-// procedure completes.
+// applyProcedure adds one step for each action of procedure, exactly in the given order. Unlike
+// place, it does not check preconditions, and never merges or omits an action. The new steps serve
+// the given goals. follows is the index in r.done of the step that began the procedure.
 func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
 	for _, action := range procedure {
 		r.apply(queuedAction{Action: action, goals: goals, follows: follows}, nil)
 	}
 }
 
-// complete adds the steps that must directly follow the step just added for action (see the fields
-// procedure and then of a definition). If that step allows servers to start with empty disks, and
-// they may have held records, it also queues a trim of the logs whose nodesets contain them.
+// complete is called after the step for action has been added. It adds the steps that must follow
+// directly, which the action's catalog entry lists in its fields procedure and then. depth is
+// passed on to place.
+//
+// If the step allows log servers to start with empty disks, those servers may lose records. If so,
+// complete also queues a trim of the logs whose nodesets list them.
 func (r *run) complete(action queuedAction, depth int) {
 	last := len(r.done) - 1
 	step := r.done[last]
@@ -562,8 +612,9 @@ func (r *run) complete(action queuedAction, depth int) {
 	}
 }
 
-// addStepsToParts appends the steps of each goal of the current stage to parts[goal]. It includes
-// the prerequisites of these steps, and the steps that complete them.
+// addStepsToParts records which steps each goal of the current stage needs, by appending them to
+// parts[i], where i is the index of the goal. Besides the steps for the goal's own actions, it
+// includes the steps that prepare or complete them.
 func (r *run) addStepsToParts(parts [][]*placedStep) {
 	for _, assigned := range r.assignments {
 		related := r.relatedSteps(assigned.step)
@@ -575,8 +626,8 @@ func (r *run) addStepsToParts(parts [][]*placedStep) {
 	}
 }
 
-// relatedSteps returns the index step, and the indexes of all steps that it depends on or that
-// complete it, directly or through others.
+// relatedSteps returns the given step together with all steps that prepare or complete it, directly
+// or indirectly. The argument and the results are indexes in r.done.
 func (r *run) relatedSteps(step int) []int {
 	related := []int{step}
 	for visited := 0; visited < len(related); visited++ { // related grows meanwhile
@@ -591,9 +642,10 @@ func (r *run) relatedSteps(step int) []int {
 	return related
 }
 
-// recordAskers decides which goals each step is attributed to, in its origin.Goals. These are the
-// goals that contain the step's action themselves. If no goal does, the step stays attributed to
-// the goals that need it as a prerequisite.
+// recordAskers sets origin.Goals for the steps of the current stage, so that a report can say which
+// problems each step repairs. A step is attributed to the goals that asked for its action directly.
+// If there are none, because the step only prepares or completes other steps, its origin keeps the
+// goals of those steps.
 func (r *run) recordAskers() {
 	askers := make(map[int][]int) // by step
 	for _, assigned := range r.assignments {

@@ -13,13 +13,14 @@ import (
 // of it.
 const gossipSettleTime = 15 * time.Second
 
-// markReplacedNodes sets Node.replaced for the dead nodes whose address now belongs to another
-// server. That can be a live node (as happens when a server is renamed), a server that has not
-// joined the cluster, or a server of another cluster. Responses from that address describe the new
-// server, and not the dead node.
+// markReplacedNodes sets Node.replaced for each dead node whose address now belongs to another
+// server, so that responses from that address are not taken as signs of life. The other server can
+// be a live node (as happens when a server is renamed), a server that has not joined the cluster,
+// or a server of another cluster.
 //
-// The SQL table of nodes may be missing or outdated. So a node also counts as live if it returned
-// table rows of its own, and as dead if it returned none and some peer considers it dead.
+// The SQL table "nodes" normally says which nodes are dead, but it may be missing or outdated. So a
+// node also counts as live if it reported its own replicas, loglets or settings. It counts as dead
+// if it reported none of these, and some peer considers it dead.
 func (e *ClusterEvidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
 	for i := range e.Capture.Observations {
@@ -59,10 +60,18 @@ func (e *ClusterEvidence) inferRunningNodes() {
 	}
 }
 
-// inferNodeLiveness decides whether a node is running. An unresponsive node may be dead or behind a
-// network partition. It counts as down only after a refused connection, a graceful shutdown, a
-// request that timed out on an open connection, or the loss of its storage, or if singleHost rules
-// out a network partition.
+// inferNodeLiveness sets node.Running from signals, which summarizes what the capture observed
+// about the node. It also records whether the node responds only intermittently, and whether
+// restatectl can reach it.
+//
+// A node that does not respond may have stopped, or may be behind a network partition, so Running
+// normally becomes Unknown. It becomes No if there is evidence of a stop: a refused connection, a
+// graceful shutdown, a timeout on an open connection, or the loss of the node's storage. That
+// evidence is not needed if singleHost is true: all nodes then run on one machine, which rules out
+// a network partition.
+//
+// Running also becomes No if another server has taken the node's address, or if the node is about
+// to exit (see isFailingToStart).
 func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost bool) {
 	unreached := e.isUnreachedByPeer(e.nodeIndex(node.ID))
 	// If a peer cannot reach the node, restatectl queried that peer or ran next to it.
@@ -100,19 +109,23 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	node.ClientHasNoRoute = node.UnreachableFromClient && e.isOutOfClientsReach(node, signals)
 }
 
-// isFailingToStart reports whether the node was captured in the short time between a start and its
-// inevitable exit. A log server in the state data-loss responds for a moment at every start, and
-// then exits. A server that reports loglets is not in that situation: it was already running when
-// an operator set that state.
+// isFailingToStart reports whether the node has just started, and is certain to exit again. A log
+// server in the storage state data-loss does that at every start, but responds for a moment first.
+//
+// The result is false if the node's log server reports loglets. Such a server was already running
+// when an operator set the state.
 func (e *ClusterEvidence) isFailingToStart(node *Node) bool {
 	exitsAtStart := node.StorageState.AwaitsRepair() && node.HasRole(cluster.RoleLogServer)
 	isNewProcess := node.Starting || node.recentlyStarted
 	return exitsAtStart && isNewProcess && !e.Capture.HasRunningLogServer(node.ID)
 }
 
-// appearsDead reports whether node is dead according to the table of nodes. Without a current row
-// there, it is enough that a peer reported the node down, or that restatectl and all other probes
-// failed to reach it.
+// appearsDead reports whether the capture suggests that node is down. If the SQL table "nodes" has
+// an up-to-date row for the node, that row decides. Otherwise any of these signs is enough:
+//   - A peer reported the node as down (reportedDown).
+//   - The node's storage state is data-loss.
+//   - restatectl could not connect to the node (clientFailed), and only other nodes responded
+//     to the remaining probes.
 func (e *ClusterEvidence) appearsDead(node *Node, reportedDown, clientFailed bool) bool {
 	live := e.Capture.Live.Node(node.ID)
 	hasCurrentRow := live != nil && live.State != "" && !node.hasOutlived(live.Generation)
@@ -125,16 +138,21 @@ func (e *ClusterEvidence) appearsDead(node *Node, reportedDown, clientFailed boo
 	return reportedDown || node.StorageState.AwaitsRepair() || isMissed
 }
 
-// hasOutlived reports whether the given generation is known (not 0), and older than the node's
-// current one.
+// hasOutlived reports whether the node has restarted since it ran with the given generation. It
+// returns false if generation is 0, which means unknown.
 func (n *Node) hasOutlived(generation uint32) bool {
 	return generation != 0 && generation < n.Generation.Generation
 }
 
-// markLossyNodes marks as flaky the running nodes to which the most peers' connections closed
-// before the response. Measured with Restate 1.8.1: this is the only symptom of a node whose
-// network drops large packets, and such a node adds no redundancy. If one observer lost
-// its connections to several peers, that observer is flaky instead.
+// markLossyNodes sets Node.Flaky for the nodes that seem to lose network packets. The evidence is a
+// dropped connection: one that closed before the response arrived.
+//
+// It marks the node that dropped the connections of the most peers, or several nodes if there is a
+// tie. But if all drops involve one node that lost its connections to several peers, it marks that
+// node instead. It marks only nodes that are running and did not start recently.
+//
+// Measured with Restate 1.8.1: dropped connections are the only symptom of a node whose network
+// drops large packets, and such a node adds no redundancy.
 func (e *ClusterEvidence) markLossyNodes() {
 	if source := e.commonSourceOfDrops(); source >= 0 {
 		if node := &e.NodeStates[source]; node.isSettled() {
@@ -156,12 +174,14 @@ func (e *ClusterEvidence) markLossyNodes() {
 	}
 }
 
-// commonSourceOfDrops looks for a single node to blame for all dropped connections. It returns the
-// index in NodeStates of a node whose connections to several running peers were dropped, provided
-// that no connection between two other nodes was. Otherwise it returns -1.
+// commonSourceOfDrops looks for a single node that explains all connections that closed before
+// their response. That node must have lost its connections to several running peers, and must be
+// one end of every such connection. The result is its index in NodeStates, or -1 if there is no
+// such node.
 //
-// Blaming that node clears its peers of suspicion. So the result is also -1 if the capture has no
-// progress samples or reads, which would reveal a fault of those peers.
+// Blaming one node clears its peers, which is safe only if the capture could reveal their faults in
+// another way. So the result is also -1 if the capture did not test whether the partitions process
+// requests (see evidence.Progress).
 func (e *ClusterEvidence) commonSourceOfDrops() int {
 	if e.Capture.Progress == nil {
 		return -1
@@ -188,7 +208,9 @@ func (e *ClusterEvidence) commonSourceOfDrops() int {
 	return -1
 }
 
-// inferUnobservedLinks fills in the links for which the capture has no current, direct observation.
+// inferUnobservedLinks completes e.links, which records for each pair of nodes whether one can
+// connect to the other. Where the capture has no current, direct observation of a pair, it infers
+// the answer from other observations, if they allow that.
 func (e *ClusterEvidence) inferUnobservedLinks() {
 	signals := e.observed.nodes
 	for to := range e.links {
@@ -213,17 +235,18 @@ func (e *ClusterEvidence) inferUnobservedLinks() {
 	}
 }
 
-// isMissedOnlyByUnknownPeer reports whether the node at index i is running, and only a peer that
-// the capture does not identify failed to reach it. No unidentified peer may have reached the node,
-// and no known peer may have failed to.
+// isMissedOnlyByUnknownPeer reports whether some peer failed to reach the running node at index i,
+// and the capture does not show which peer that was. It returns false if an identified peer failed
+// to reach the node too, or if an unidentified peer did reach it.
 func (e *ClusterEvidence) isMissedOnlyByUnknownPeer(i int) bool {
 	signals := &e.observed.nodes[i]
 	isMissed := signals.unreachableFromUnknownPeer && !signals.reachedByUnknownPeer
 	return isMissed && e.NodeStates[i].Running == Yes && !e.isUnreachedByPeer(i)
 }
 
-// observationsMayPredateStart reports whether one of the nodes at indexes i and j has just started,
-// and no connection between them failed during the capture.
+// observationsMayPredateStart reports whether the view that the nodes at indexes i and j have of
+// each other may be outdated, and should be ignored. That is the case if one of them has just
+// started, and no connection between them failed during the capture.
 func (e *ClusterEvidence) observationsMayPredateStart(i, j int) bool {
 	eitherJustStarted := e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted
 	failed := e.observed.failedLinks
@@ -240,12 +263,16 @@ func (e *ClusterEvidence) seesLivePeer(observer int) bool {
 	return false
 }
 
-// dropTransientVerdicts discards the "dead" verdicts that a short pause of a process explains.
-// Nothing else may be wrong with the peer: no request to it failed, its clock shows no offset, and
-// it served a read, which comes after all verdicts. Another view must also contradict the verdict:
-//   - the observer considered the peer alive at the other end of the capture, or
-//   - the observer considered all its peers dead, and the last view has both nodes as alive. Clock
-//     skew looks different: the skewed node considers all its peers alive.
+// dropTransientVerdicts corrects e.links where one node, the observer, considers a peer dead only
+// because a process paused for a moment. It records that the observer considers the peer alive.
+//
+// The peer must show no other symptom. The observer can connect to it, no request to it failed, its
+// clock shows no offset, and it served a read later in the capture. In addition, one of these
+// observations must contradict the observer:
+//   - The observer itself considered the peer alive at another time during the capture.
+//   - The observer considered all its peers dead, but the end of the capture shows both nodes as
+//     alive. Clock skew does not explain that, because a node with a skewed clock considers its
+//     peers alive.
 func (e *ClusterEvidence) dropTransientVerdicts() {
 	servedRead := e.nodesThatServedReads()
 	isAliveAtEnd := func(i int) bool {
@@ -272,9 +299,12 @@ func (e *ClusterEvidence) dropTransientVerdicts() {
 	}
 }
 
-// propagateGossip copies "dead" verdicts to nodes that were not queried, because nodes that
-// consider each other alive share their verdicts through gossip. If two nodes both see no live
-// peer, their verdicts on each other are discarded: both may merely be slow.
+// propagateGossip infers which nodes are considered dead by the nodes that the capture did not
+// query. Nodes that consider each other alive share their views through gossip. So if a queried
+// node considers a target dead, its live peers are assumed to agree.
+//
+// There is one exception. If two nodes each consider no peer alive, both may merely be slow, so
+// their views of each other become Unknown.
 func (e *ClusterEvidence) propagateGossip() {
 	seesNoPeer := make([]bool, len(e.links))
 	for observer := range e.links {
@@ -311,18 +341,23 @@ func (e *ClusterEvidence) shareDeadVerdict(observer, target int) {
 	}
 }
 
-// Peers consider a node dead if its clock is ahead, but its log server keeps serving them: reliably
-// up to maxHarmlessClockLead, and not beyond maxTolerableClockLead. Measured with Restate 1.8.1: 5
-// s ahead and 10 minutes behind did no harm, 8 s ahead stopped some partitions once another node
-// was down, and 40 s ahead stopped all.
+// These constants limit how far the clock of a node may be ahead of its peers' clocks. The peers
+// consider such a node dead, but can still use its log server. That works reliably up to
+// maxHarmlessClockLead, and no longer works beyond maxTolerableClockLead.
+//
+// Measured with Restate 1.8.1: a clock that was 5 s ahead or 10 minutes behind did no harm. At 8 s
+// ahead, some partitions stopped once another node was down. At 40 s ahead, all partitions stopped.
 const (
 	maxHarmlessClockLead  = 6 * time.Second
 	maxTolerableClockLead = 10 * time.Second
 )
 
-// detectClockSkew marks the nodes that peers can connect to but consider dead. Their links count as
-// working if the clock lead is harmless, and as Unknown if the lead is borderline or cannot be
-// estimated.
+// detectClockSkew sets Node.ClockSkewed for each node that its peers consider dead although they
+// can connect to it, which is the symptom of a wrong clock. It then estimates how far that clock is
+// ahead, and adjusts the links between the node and its peers:
+//   - Up to maxHarmlessClockLead, the links count as working.
+//   - Up to maxTolerableClockLead, or if there is no estimate, they count as Unknown.
+//   - Beyond that, the peers still consider the node dead.
 func (e *ClusterEvidence) detectClockSkew() {
 	for i := range e.links {
 		e.NodeStates[i].ClockSkewed = e.showsClockSkew(i)
@@ -344,9 +379,10 @@ func (e *ClusterEvidence) detectClockSkew() {
 	}
 }
 
-// restoreSkewedLinks corrects the links of a node with clock skew, given by its index. On each
-// working link to or from that node, it marks the target as considered alive. Unless the skew is
-// harmless, it also marks the link's connectivity as Unknown.
+// restoreSkewedLinks undoes the effect of a wrong clock on e.links. skewed is the index of the node
+// with that clock. Wherever a connection to or from that node works, it records that the target of
+// the connection is considered alive. If harmless is false, the skew may still disturb requests, so
+// it also changes the state of the connection to Unknown.
 func (e *ClusterEvidence) restoreSkewedLinks(skewed int, harmless bool) {
 	for peer := range e.links {
 		if peer == skewed {
@@ -368,9 +404,10 @@ func (e *ClusterEvidence) restoreSkewedLinks(skewed int, harmless bool) {
 	}
 }
 
-// discountIsolatedViews handles a node that gossip shows as isolated from every running peer,
-// although connections succeed in both directions and there is no sign of clock skew. A short
-// process pause looks the same, so its links are marked Unknown instead of broken.
+// discountIsolatedViews keeps a short pause of a process from being reported as a network
+// partition. It looks for a node that gossip shows as isolated from every running peer, although
+// connections succeed in both directions and there is no sign of clock skew. A pause would explain
+// that, so it marks the links of such a node as Unknown instead of broken.
 func (e *ClusterEvidence) discountIsolatedViews() {
 	for i := range e.links {
 		if e.NodeStates[i].ClockSkewed || !e.isIsolatedInGossip(i) {
@@ -389,8 +426,8 @@ func (e *ClusterEvidence) discountIsolatedViews() {
 	}
 }
 
-// isIsolatedInGossip reports whether every running peer considers the node at index i dead, or is
-// considered dead by it.
+// isIsolatedInGossip reports whether gossip separates the node at index i from all running peers. A
+// peer is separated from the node if either of the two considers the other dead.
 func (e *ClusterEvidence) isIsolatedInGossip(i int) bool {
 	for peer := range e.links {
 		isRunningPeer := peer != i && e.NodeStates[peer].Running == Yes
@@ -401,13 +438,13 @@ func (e *ClusterEvidence) isIsolatedInGossip(i int) bool {
 	return true
 }
 
-// showsClockSkew reports whether gossip suggests that the node at index i has a skewed clock. Two
-// conditions must hold. All peers that can connect to the node consider it dead. And the node
-// considers one of those peers alive, or can connect to it. The second condition is waived for a
-// node without the admin role, which does not report on its peers.
-//
-// A peer that has just started and seems to consider the node alive does not count against the
-// first condition, because inferUnobservedLinks only assumes that the links of such a peer work.
+// showsClockSkew reports whether gossip suggests that the node at index i has a wrong clock. Two
+// conditions must hold:
+//   - Some peer can connect to the node but considers it dead, and no peer that can connect
+//     considers it alive. A peer that has just started may consider it alive, because the view of
+//     such a peer is only assumed (see inferUnobservedLinks).
+//   - The node can connect to such a peer, or considers that peer alive. This is not required of a
+//     node without the admin role, which does not report on its peers.
 func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	deadForPeer := false
 	cannotReportPeers := e.NodeStates[i].LacksRole(cluster.RoleAdmin)
@@ -433,8 +470,8 @@ func (e *ClusterEvidence) mayHaveClockOffset(id cluster.NodeID) bool {
 	return lead.Abs() >= time.Second || e.hasLoggedClockOffset(id)
 }
 
-// maxStatusDelay is the greatest age that the reported status of a working partition processor can
-// have. Measured with Restate 1.7.12 on a busy machine.
+// maxStatusDelay is how old the reported status of a partition's replica can be while the replica
+// works normally. Measured with Restate 1.7.12 on a busy machine.
 const maxStatusDelay = 4 * time.Second
 
 // showsClockOffset reports whether there is firm evidence that the clock of the given node differs
@@ -471,9 +508,12 @@ func (e *ClusterEvidence) consideredAllPeersDead(id cluster.NodeID) bool {
 	})
 }
 
-// estimateClockLead returns how far the clock of a node is ahead of its peers. It compares the
-// timestamps of processor statuses or, failing that, of the last loglet requests. known is false if
-// either side has no timestamp.
+// estimateClockLead estimates how far the clock of node id is ahead of its peers' clocks. lead is
+// negative if the clock is behind.
+//
+// It compares the newest timestamp from the node with the newest from any peer. It uses the times
+// at which replicas reported their status or, if those are missing, the times at which log servers
+// received their last requests. known is false if the node or its peers have no timestamp.
 func (e *ClusterEvidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, known bool) {
 	live := e.Capture.Live
 	if live == nil {
@@ -490,7 +530,8 @@ func (e *ClusterEvidence) estimateClockLead(id cluster.NodeID) (lead time.Durati
 	return latest.lead(), true
 }
 
-// latestTimestamps holds the latest timestamp that node reported, and the latest of all its peers.
+// latestTimestamps collects the two times that are compared to estimate the clock offset of a node:
+// the latest timestamp that the node itself reported (own), and the latest from any peer (ofPeers).
 type latestTimestamps struct {
 	node         cluster.NodeID
 	own, ofPeers time.Time
@@ -521,7 +562,9 @@ func (l *latestTimestamps) lead() time.Duration { return l.own.Sub(l.ofPeers) }
 
 func (l *latestTimestamps) hasBoth() bool { return !l.own.IsZero() && !l.ofPeers.IsZero() }
 
-// buildConnectivity computes the connectivity matrix, aliveByGossipOnly and inMinority from the links.
+// buildConnectivity decides for each pair of nodes whether one can connect to the other, and stores
+// the answers in e.connectivity. It also fills in e.aliveByGossipOnly and e.inMinority. All three
+// are derived from the observations in e.links.
 func (e *ClusterEvidence) buildConnectivity() {
 	e.connectivity = make([][]Tristate, len(e.links))
 	e.aliveByGossipOnly = make([]bool, len(e.links))
@@ -550,9 +593,9 @@ func (e *ClusterEvidence) buildConnectivity() {
 	e.markMinority()
 }
 
-// inferConnectivity reports whether node from can connect to node to. A link without observations
-// is assumed to be broken if the reverse link is, since most network faults are symmetric. doubt is
-// the reason if connects is Unknown.
+// inferConnectivity reports whether the node at index from can connect to the node at index to. If
+// that direction was not observed and the opposite direction is broken, the answer is No, because
+// most network faults are symmetric. If the answer is Unknown, doubt gives the reason.
 func (e *ClusterEvidence) inferConnectivity(from, to int) (connects Tristate, doubt linkDoubt) {
 	forward, reverse := e.links[from][to], e.links[to][from]
 	unobserved := link{canConnect: Unknown, considersAlive: Unknown}
