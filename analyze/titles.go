@@ -136,9 +136,9 @@ func (r *Result) FullTitleOf(findings []*lint.Finding) string {
 // segments, logs or partitions are affected. Two findings with the same rule, subject and key
 // report the same problem.
 //
-// Normally the key is the plural form of the title without its subject, such as "are down". The
-// exception is a finding that is not about segments and has a custom title (see hasOwnWording). Its
-// key is the whole title.
+// If f is about segments, or its title begins with the affected elements, as in "Logs 0-2 …", the
+// key is the plural form of the title without its subject. For any other finding, the key is the
+// whole title. That includes every finding without an affected set, such as "N3 is down".
 func (r *Result) PredicateOf(f *lint.Finding) string {
 	if f.Affected.Unit == lint.SegmentUnit || !hasOwnWording(f) {
 		return r.grouper.pluralOf(f)

@@ -283,10 +283,15 @@ func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *lint.Repair 
 	return repair
 }
 
-// mayBeAvailable reports whether the subject of the finding f can be available in at least one of
-// the scenarios. If the subject is the log metadata or the partition table, "available" means that
-// new segments or new replicas, respectively, can be placed. For any other subject that is not a
-// log, a partition or a replica, it means that the metadata store has a quorum.
+// mayBeAvailable reports whether the part of the cluster that the finding f is about may work in at
+// least one of the scenarios. An unknown result counts as true. What has to work depends on the
+// subject of f:
+//   - A log must be writable.
+//   - A partition must serve requests.
+//   - A replica must be able to read its next record (see sim.StrandedReplica).
+//   - For the log metadata, it must be possible to place a new segment.
+//   - For the partition table, it must be possible to place new replicas.
+//   - For any other subject, the metadata store must have a quorum.
 func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
 	return scenarios.Unanimous(func(scenario *sim.Scenario) sim.Tristate {
 		switch subject := &f.Subject; {

@@ -208,7 +208,8 @@ func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
 	p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: p.indent, Steps: actions.WithOneSetup(own), InstructionLabel: label})
 }
 
-// RuleTag returns the id of the finding's rule in brackets, after a space.
+// RuleTag returns the id of the finding's rule, formatted to follow a title, with a leading space.
+// In a terminal, the id is in brackets. In Markdown and HTML, it is set as code, without brackets.
 func RuleTag(f *lint.Finding) page.RichText {
 	return page.Join(
 		page.Faint.TerminalSpan(" ["),

@@ -10,8 +10,11 @@ import (
 	"restate-lint/rules/internal/advice"
 )
 
-// reportPastedDataLoss reports the nodes that pasted restatectl output shows in the storage state
-// data-loss. The output does not show which records they held, so the steps only collect evidence.
+// reportPastedDataLoss checks a capture that has pasted restatectl output in place of the metadata.
+// It reports a finding for each node whose storage state in that output is data-loss.
+//
+// The output does not show which records such a node held. So the finding suggests no repair, and
+// only asks the operator to export the metadata.
 func reportPastedDataLoss(pass *diagnosis.Pass) {
 	for _, node := range pass.Capture.Pasted.NodesWithLostData() {
 		pass.ReportAs(lint.Predicate{One: "lost its log data", Many: "lost their log data"}, lint.Finding{

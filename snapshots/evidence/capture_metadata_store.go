@@ -48,9 +48,13 @@ var externalStoreNames = map[ExternalStoreType]string{
 // Name returns the name of the store for use in a sentence, or "" if t is none of the constants.
 func (t ExternalStoreType) Name() string { return externalStoreNames[t] }
 
-// setMetadataStore sets c.MetadataStore. It also sets UsesExternalStore and IsKnownNonMember in
-// each registered node, because the nodes configuration may list a node as a member of the metadata
-// store although it is not.
+// setMetadataStore determines which kind of metadata store the cluster uses, and sets
+// c.MetadataStore.
+//
+// The nodes configuration can list a node as a member of the metadata store although it is not: the
+// cluster may use an external store, or the metadata servers may not count the node as a member. So
+// that Node.IsMetadataMember can answer correctly, setMetadataStore records these two facts in each
+// registered node, as UsesExternalStore and IsKnownNonMember.
 func (c *Capture) setMetadataStore() {
 	c.MetadataStore = c.identifyMetadataStore()
 	listed := c.Observations.MetadataMembers()

@@ -57,8 +57,11 @@ type leaderSample struct {
 	archived cluster.LSN // 0 if the leader knows of no snapshot, or the sample lacks the column
 }
 
-// Limits of the samples that are kept. The capture script takes 2 samples through at most 3
-// observers, and a status dump has 5 samples.
+// maxObservers and maxSamples limit the memory that a malformed capture can make a Progress use. It
+// keeps the samples of at most maxObservers nodes, and at most maxSamples for each of them.
+//
+// Real input stays well below both limits. The capture script takes 2 samples through each of at
+// most 3 nodes, and a status dump has 5 samples.
 const (
 	maxSamples   = 16
 	maxObservers = 16

@@ -44,15 +44,16 @@ func (a *assessor) addUnsafeStart() {
 	a.status.addIfAny(unsafeStart)
 }
 
-// findUnsafeSeals returns a StartUnsafe condition with the logs whose seal may lose writes, and the
-// nodes that these seals would lack. The condition lists no logs if there are none.
+// findUnsafeSeals finds the logs that may lose acknowledged writes if a node starts, because the
+// start could seal their open segments too early. It returns a StartUnsafe condition with these
+// logs, and with the nodes whose records the seals would miss. If no log is at risk, the condition
+// lists none.
 //
-// A log is included if it is in withUnknownTail. That list contains, in ascending order, the logs
-// of Status.ExposedLogs whose sequencers are not known to be writing.
-//
-// A log is also included if its open segment references a node that an operator may bring back, and
-// needsExcludedNode is true. Such a node is an absent or disabled member, or an absent sequencer
-// node (see withAbsentSequencer).
+// A log is at risk in two cases:
+//   - Its members alone may not know its last record, and its sequencer, which would know, may have
+//     stopped. The caller passes these logs in withUnknownTail, in ascending order.
+//   - Its open segment lists an absent or disabled member, or an absent sequencer, and the operator
+//     may have to bring that node back (see needsExcludedNode and withAbsentSequencer).
 func (a *assessor) findUnsafeSeals(withUnknownTail []cluster.LogID) Condition {
 	var logs []cluster.LogID
 	missing := nodeSet{}

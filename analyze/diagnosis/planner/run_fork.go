@@ -313,8 +313,12 @@ func (m *model) oldDiskActions() actions.List {
 		actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...)))
 }
 
-// oldNamesAreFree requires that no server on the volume of a removed node has registered under a
-// new id. Measured with Restate 1.8.1: that id holds the node-name, so the old id cannot return.
+// oldNamesAreFree is a precondition for bringing a removed node back under its old id: no other id
+// may hold the node's name.
+//
+// If a server was started on the volume of the removed node, it has registered under a new id, but
+// with the old node-name. The old id cannot return while that name is taken (measured with Restate
+// 1.8.1), so the plan first removes the new id.
 var oldNamesAreFree = establishedBy("{nodes} cannot return while a new node id has {its name|their names}.",
 	func(model *model, _ message.Args) actions.List {
 		if model.hasDone(actions.ReleaseNodeName) {

@@ -203,8 +203,9 @@ func (t *triage) ruleOutLikelyCauses(id cluster.PartitionID) (list actions.List)
 	return list
 }
 
-// showsNewerRelease reports whether a node or a cluster marker records a newer release than the
-// oldest one that a node runs. Otherwise nothing suggests a downgrade.
+// showsNewerRelease reports whether the capture suggests that a node was downgraded. There are two
+// signs of that. One node may run a newer release than another. Or the marker file in a data
+// directory may record that a newer release used the data before the current one.
 func showsNewerRelease(capture *evidence.Capture) bool {
 	runsNewer := func(node *snapshots.Node) bool { return capture.Release().IsBefore(node.Release) }
 	ranNewer := func(marker *disks.Marker) bool { return marker.MaxRelease.Compare(marker.CurrentRelease) > 0 }

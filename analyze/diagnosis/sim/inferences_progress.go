@@ -94,8 +94,10 @@ func (e *ClusterEvidence) LeaderProgress(partition *snapshots.Partition) evidenc
 
 func (e *ClusterEvidence) isTrustedObserver(id cluster.NodeID) bool { return !e.IsInMinority(id) }
 
-// RespondedToRead reports whether partition id responded to a read through an ingress that is not
-// in a minority.
+// RespondedToRead reports whether partition id responded to one of the test reads that a full
+// capture sends through each node's ingress. A response counts only if that node is known to be
+// running, and is not on the minority side of a network partition, where it may have reached an
+// outdated leader.
 func (e *ClusterEvidence) RespondedToRead(id cluster.PartitionID) bool {
 	return e.PartitionState(id).leaderResponded
 }

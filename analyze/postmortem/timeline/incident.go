@@ -172,10 +172,12 @@ func addLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*
 	return incidents
 }
 
-// addLostDisks appends lostDisks to incidents, and returns the result. Each element of lostDisks is
-// an incident in which, according to the server logs, a node started without its data. If the
-// captures already show a risk to data for the same node and time, the element is not appended, and
-// only narrows the beginning of that risk.
+// addLostDisks merges two lists of incidents, and returns the result. lostDisks come from the
+// server logs: in each of them, a node started without its data. incidents are those found so far.
+//
+// The captures may already have shown the same event, as an incident in which data was at risk on
+// the same node at the same time. In that case, the time in the server log only makes the beginning
+// of that incident more precise. Every other element of lostDisks is appended.
 func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 	captured := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData })
 	for _, lost := range lostDisks {

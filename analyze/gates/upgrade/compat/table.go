@@ -71,8 +71,9 @@ func (r *row) bounds() (oldest cluster.Release, failure trial) {
 	return oldest, trial{}
 }
 
-// writerWorked reports whether r.release itself worked with the options. If it did not, the row shows
-// nothing about other releases.
+// writerWorked reports whether r.release itself ran correctly with the options of r. A row records
+// an experiment in which r.release writes a data directory, and other releases are then tried on
+// that directory. If r.release already failed, the row shows nothing about the other releases.
 func (r *row) writerWorked() bool { return slices.Contains(r.trials, trial{r.release, "works"}) }
 
 // wasUpgraded reports whether another release than r.release provisioned the cluster.
