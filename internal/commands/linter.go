@@ -48,8 +48,11 @@ func (inv *invocation) newLinter(captures []load.CaptureRef) (*commandLinter, er
 }
 
 // configureAll applies --config and --no-config to l, and loads the configuration for each of the
-// captures. If any configuration files are invalid, it returns an error that lists the mistakes in
-// all of them. Otherwise it returns the first error that occurred in selecting the rules, or nil.
+// captures.
+//
+// It returns a usage error if the two flags are combined, or if the value of --config is empty. If
+// any configuration files are invalid, it returns an error that lists the mistakes in all of them.
+// Otherwise it returns the first error that occurred in selecting the rules, or nil.
 func (inv *invocation) configureAll(l *linter.Linter, captures []load.CaptureRef) error {
 	explicitPath := inv.String("config")
 	if inv.IsSet("config") && inv.Bool("no-config") {
