@@ -46,8 +46,8 @@ func (s *Snapshot) ambiguousValues() (gaps []documents.Gap) {
 	return gaps
 }
 
-// addMistakes appends mistakes to a list, whose memory it bounds. Beyond the limit, a mistake is
-// dropped only if it repeats another.
+// addMistakes appends mistakes to a list, whose memory it bounds. Beyond the limit, it takes
+// only the first of each family, as lists.HasRoomFor describes.
 func addMistakes(list []documents.Gap, mistakes ...documents.Gap) []documents.Gap {
 	const limit = 30_000
 	return lists.AppendLimited(list, limit, func(gap documents.Gap) string { return gap.Family }, mistakes...)
@@ -57,13 +57,8 @@ func addMistakes(list []documents.Gap, mistakes ...documents.Gap) []documents.Ga
 func (a Anomaly) asGap() documents.Gap {
 	reason := "the " + a.Subject + " is " + a.Value + ", expected " + a.Expected
 	family := a.Family()
-	withoutIDs := strings.Map(func(c rune) rune { // digits identify the node or the log
-		if unicode.IsDigit(c) {
-			return -1
-		}
-		return c
-	}, strings.Join(family[:], " "))
-	gap := newMistake(a.Document, a.Pos, reason, withoutIDs, documents.Ambiguous)
+	family[0] = strings.Join(strings.FieldsFunc(family[0], unicode.IsDigit), "") // digits identify the node or the log
+	gap := newMistake(a.Document, a.Pos, reason, strings.Join(family[:], " "), documents.Ambiguous)
 	switch {
 	case a.Kind == text.DuplicateKey:
 		gap.Reason = "duplicate key " + a.Value + ", expected each key once"
@@ -78,8 +73,7 @@ func (a Anomaly) asGap() documents.Gap {
 	return gap
 }
 
-// newMistake returns the gap for a mistake in the valid JSON of d. The other arguments become the
-// fields of the gap that have their names.
+// newMistake returns the gap for a mistake in the valid JSON of d.
 func newMistake(d *documents.Document, pos text.Position, reason, family string, flaw documents.Flaw) documents.Gap {
 	return documents.Gap{
 		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Pos: &pos, Reason: reason, Family: family, Flaw: flaw,

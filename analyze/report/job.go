@@ -27,5 +27,5 @@ func AddJobHeadline(p *page.Page, passes bool, description string, configErrors 
 	}
 	p.AddHeading(1, "restate-lint ", result, ": ", description)
 	messages := lists.Map(configErrors, func(e ConfigError) string { return e.Message })
-	p.AddListSection("Correct the configuration, and run the check again", messages)
+	p.AddListSection("Correct the configuration or the flags, and run the check again", messages)
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // AddTo adds the whole report to p, for the reviewer of a pull request: the result, the failures,
-// the tolerated errors, and the way to go on. It adds nothing if the run passes and there is
+// the tolerated errors, and the next steps. It adds nothing if the run passes and there is
 // nothing to tell.
 func (r *Report) AddTo(p *page.Page) {
 	entries := slices.Concat(r.Failures(), r.Tolerated())
@@ -54,11 +54,11 @@ func AddEntries(p *page.Page, entries []*Entry) {
 			p.AddLine("in ", wording.JoinAnd(lists.Map(same, (*Entry).Name)))
 		}
 		same[0].AddDetails(p)
-		report.AddMeanwhileParagraph(p, wording.If(!same[0].IsRepeat(), escape.Sanitize(same[0].Forbidden)))
+		report.AddMeanwhileParagraph(p, escape.Sanitize(same[0].Forbidden))
 	}
 }
 
-// AddNext adds a section with the way to go on, if there is any. It omits the kinds Review and
+// AddNext adds a section with the next steps, if there are any. It omits the kinds Review and
 // Orphan, because the entries already show what these would.
 func (r *Report) AddNext(p *page.Page) {
 	next := lists.Filter(r.Next, func(a Advice) bool { return a.Kind != Review && a.Kind != Orphan })
@@ -118,18 +118,23 @@ func (e *Entry) AddDetails(p *page.Page) {
 		p.AddItem(2, 0, "", line)
 	}
 	e.AddUncomparedErrors(p)
-	unchanged := e.ToleratedErrors
 	if d := e.Changes(); d != nil {
 		changes := *d.Difference
 		changes.Prohibition = ""
 		statediff.Printable(&changes).BuildPage(p)
-		unchanged = lists.Filter(unchanged, func(t golden.ToleratedError) bool {
-			isSame := func(c statediff.FindingChange) bool { return c.Fingerprint == t.Fingerprint }
-			return !slices.ContainsFunc(d.Findings, isSame)
-		})
 	}
-	if len(unchanged) > 0 && e.State != golden.Matching {
-		p.AddSection("Accepted or suppressed errors")
+	e.AddToleratedErrors(p, wording.If(e.State != golden.Matching, "Accepted or suppressed errors"))
+}
+
+// AddToleratedErrors lists those of e.ToleratedErrors that are not among the Changes, under the
+// given heading unless that is empty.
+func (e *Entry) AddToleratedErrors(p *page.Page, heading string) {
+	unchanged := lists.Filter(e.ToleratedErrors, func(t golden.ToleratedError) bool {
+		isSame := func(c statediff.FindingChange) bool { return c.Fingerprint == t.Fingerprint }
+		return e.Changes() == nil || !slices.ContainsFunc(e.Changes().Findings, isSame)
+	})
+	if len(unchanged) > 0 && heading != "" {
+		p.AddSection(heading)
 	}
 	for _, t := range unchanged {
 		addError(p, t.Title+wording.If(t.IsSuppressed, " (suppressed)"), t.Rule)
@@ -147,9 +152,8 @@ func addError(p *page.Page, title, rule string) {
 	report.AddSeverityItem(p, page.Red, lint.Error, escape.Sanitize(title), report.RuleTag(&lint.Finding{Rule: rule}))
 }
 
-// NewProblems returns the errors and warnings among the Changes that are new or more severe than
-// before, the most severe first, except for those that repeat a mistake. Without any Changes, it
-// returns e.UncomparedErrors.
+// NewProblems returns the errors and warnings that are new or have become more severe, the worst
+// first. It omits findings that repeat a mistake. If Changes is nil, it returns e.UncomparedErrors.
 func (e *Entry) NewProblems() []*analyze.Problem {
 	d := e.Changes()
 	if d == nil {

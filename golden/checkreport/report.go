@@ -17,8 +17,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Report is everything that a comparison of captures with their golden files has to tell its
-// reader. Create it with New.
+// A Report holds the result of comparing captures with their golden files. Create it with New.
 type Report struct {
 	// Captures has an entry for each capture. Those of a dated series are in the order of time.
 	Captures []*Entry
@@ -36,11 +35,11 @@ type Report struct {
 	// Remarks are the notices about configuration files. ConfigErrors fail the run.
 	Remarks      []analyze.ConfigNotice
 	ConfigErrors []report.ConfigError
-	// Next tells the reader how to go on.
+	// Next tells the reader what to do next.
 	Next []Advice
 }
 
-// Advice is one item of the way to go on. Its JSON form has no paths, because a JSON report must
+// Advice is one of the next steps. Its JSON form has no paths, because a JSON report must
 // not depend on how the arguments were typed.
 type Advice struct {
 	Kind AdviceKind `json:"kind"`
@@ -55,7 +54,7 @@ type Advice struct {
 // An AdviceKind says what a piece of Advice is about. The values appear in reports.
 type AdviceKind string
 
-// The values of AdviceKind. The first four come with a command.
+// The values of AdviceKind. Steps, Repair, Review and Accept come with a command.
 const (
 	Steps    AdviceKind = "steps" // how to replace an export
 	Repair   AdviceKind = "repair"
@@ -78,7 +77,7 @@ func New(compared []*golden.Comparison, orphans lookup.Orphans, remedy *lookup.R
 		if name, isDated := dated.Parse(c.Capture); isDated && c.Difference == nil {
 			e.isSuperseded = true
 		} else if isDated {
-			if previous := newest[name.Series]; previous != nil {
+			if previous := newest[name.Series]; previous != nil && !c.Contradicts(previous.Identity()) {
 				previous.isSuperseded = true
 			}
 			newest[name.Series] = e
@@ -106,9 +105,9 @@ func (r *Report) Failures() []*Entry {
 	return slices.Concat(byUrgency...)
 }
 
-// Tolerated returns the entries that match their golden files, although they have an error or a
-// prohibition. The run cannot know whether its reader has seen these before: the golden file may
-// have changed in the same commit. In a dated series, only the newest capture counts.
+// Tolerated returns the matching entries that have an error or a prohibition. Reports show them,
+// because the commit under review may have accepted the error. In a dated series, only the newest
+// capture of a cluster counts.
 func (r *Report) Tolerated() []*Entry {
 	return lists.Filter(r.Captures, func(e *Entry) bool {
 		return e.State == golden.Matching && !e.isSuperseded && (len(e.ToleratedErrors) > 0 || e.Forbidden != "")
@@ -134,9 +133,7 @@ var states = []struct {
 
 // Counts returns the number of captures in each state, including the states that no capture has.
 func (r *Report) Counts() map[golden.ComparisonState]int {
-	counts := map[golden.ComparisonState]int{
-		golden.Matching: 0, golden.Different: 0, golden.Missing: 0, golden.Unreadable: 0,
-	}
+	counts := map[golden.ComparisonState]int{golden.Matching: 0, golden.Different: 0, golden.Missing: 0, golden.Unreadable: 0}
 	for _, e := range r.Captures {
 		counts[e.State]++
 	}
@@ -172,7 +169,8 @@ func (r *Report) Summary() string {
 	return wording.JoinNonEmpty("; ", summary,
 		wording.If(accepted > 0, wording.CountWithVerb(accepted, "accepted error", "remains", "remain")),
 		wording.If(len(r.Vanished) > 0,
-			wording.CountWithVerb(len(r.Vanished), "golden file", "has no capture", "have no capture")))
+			wording.CountWithVerb(len(r.Vanished), "golden file", "has no capture", "have no capture")),
+		wording.If(len(r.ConfigErrors) > 0, "the configuration has a mistake"))
 }
 
 // headline returns why the captures fail, such as "captures/prod differs from its golden file", or
@@ -213,7 +211,7 @@ type Entry struct {
 	// golden file. It has only the changes since that capture, so that each change is shown once.
 	Further *golden.Difference
 
-	isSuperseded bool // the capture is in a dated series, and is not the last that was compared
+	isSuperseded bool // the capture is in a dated series, and a later capture of its cluster was compared
 }
 
 // Name returns the name of the capture in a form that is safe to print.

@@ -47,6 +47,15 @@ func forbidding(c *golden.Comparison) *golden.Comparison {
 	return c
 }
 
+// inCluster returns c with the identity of the named cluster.
+func inCluster(t *testing.T, name string, c *golden.Comparison) *golden.Comparison {
+	facts := analyze.FactTable{analyze.WholeCluster: {"name": {Text: name}}}
+	current := &golden.Golden{Capture: c.Capture, State: &statediff.State{Facts: facts}}
+	identified := golden.Store{Dir: t.TempDir()}.Compare(current, nil)
+	identified.State, identified.Difference, identified.Forbidden = c.State, c.Difference, c.Forbidden
+	return identified
+}
+
 func newReport(compared ...*golden.Comparison) *checkreport.Report {
 	return checkreport.New(compared, lookup.Orphans{}, nil)
 }
@@ -93,14 +102,17 @@ func TestReport_Prohibition_Decisions(t *testing.T) {
 		report *checkreport.Report
 		want   int
 	}{
-		"the error is accepted":            {newReport(withAcceptedError("a")), 1},
-		"the rule of the error is off":     {newReport(forbidding(matching("a"))), 1},
-		"the export is damaged":            {newReport(forbidding(unreadable("a"))), 1},
-		"the error is new":                 {newReport(forbidding(withNewFinding("a", lint.Error))), 1},
-		"another capture fails":            {newReport(withAcceptedError("a"), unreadable("b")), 1},
-		"the next day is repaired":         {newReport(withAcceptedError("a-2026-12-01"), matching("a-2026-12-02")), 0},
-		"the next day is unreadable":       {newReport(withAcceptedError("a-2026-12-01"), unreadable("a-2026-12-02")), 1},
-		"the next day is another cluster":  {newReport(withAcceptedError("a-2026-12-01"), matching("b-2026-12-02")), 1},
+		"the error is accepted":           {newReport(withAcceptedError("a")), 1},
+		"the rule of the error is off":    {newReport(forbidding(matching("a"))), 1},
+		"the export is damaged":           {newReport(forbidding(unreadable("a"))), 1},
+		"the error is new":                {newReport(forbidding(withNewFinding("a", lint.Error))), 1},
+		"another capture fails":           {newReport(withAcceptedError("a"), unreadable("b")), 1},
+		"the next day is repaired":        {newReport(withAcceptedError("a-2026-12-01"), matching("a-2026-12-02")), 0},
+		"the next day is unreadable":      {newReport(withAcceptedError("a-2026-12-01"), unreadable("a-2026-12-02")), 1},
+		"the next day is another cluster": {newReport(withAcceptedError("a-2026-12-01"), matching("b-2026-12-02")), 1},
+		"the series continues with another cluster": {
+			newReport(inCluster(t, "x", withAcceptedError("a-2026-12-01")), inCluster(t, "y", matching("a-2026-12-02"))), 1,
+		},
 		"two clusters have the same error": {newReport(withAcceptedError("a"), withAcceptedError("b")), 1},
 		"only one of two forbids anything": {newReport(unreadable("a"), forbidding(unreadable("b"))), 1},
 	} {
@@ -109,6 +121,14 @@ func TestReport_Prohibition_Decisions(t *testing.T) {
 				t.Errorf("the report has the prohibition %d times, want %d:\n%s", got, test.want, markdown(test.report))
 			}
 		})
+	}
+}
+
+func TestReport_Summary_NamesMistakeInConfiguration(t *testing.T) {
+	r := newReport(matching("a"))
+	r.ConfigErrors = []report.ConfigError{{Message: "wrong"}}
+	if got, want := r.Summary(), "1 capture matches its golden file; the configuration has a mistake"; got != want {
+		t.Errorf("Summary() = %q, want %q", got, want)
 	}
 }
 

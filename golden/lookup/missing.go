@@ -11,6 +11,8 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/load"
 )
@@ -32,8 +34,9 @@ func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Compari
 			failed = append(failed, name)
 		}
 	}
-	const reason = "a golden file expects a capture here, but there is no Restate metadata"
 	return lists.Map(lists.SortedUnion(failed), func(name string) *golden.Comparison {
+		reason := "a golden file expects a capture here, but there is no Restate metadata" +
+			wording.If(s.isEncrypted(name, names), ", only an encrypted file. Decrypt it into the same directory")
 		return golden.UncheckedComparison(name, outcome.Unchecked(outcome.Unreadable, reason))
 	})
 }
@@ -41,12 +44,24 @@ func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Compari
 // isEncrypted reports whether an encrypted file lies where the named capture is expected, and has
 // no readable copy among the given inputs.
 func (s *Search) isEncrypted(name string, inputs []string) bool {
-	file, _ := s.locate(name)
-	entries, _ := os.ReadDir(filepath.Dir(file)) // without the directory, there is no such file
-	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
-		copies := load.DecryptedNames(path.Join(path.Dir(name), entry.Name()))
+	return slices.ContainsFunc(s.siblings(name), func(sibling string) bool {
+		copies := load.DecryptedNames(sibling)
 		return slices.Contains(copies, name) && !lists.Overlap(copies, inputs)
 	})
+}
+
+// isRepacked reports whether the named capture exists in another form: packed, extracted or
+// encrypted.
+func (s *Search) isRepacked(name string) bool {
+	folder := archives.TrimExtensions(name)
+	return s.isEncrypted(folder, nil) || slices.Contains(lists.Map(s.siblings(name), archives.TrimExtensions), folder)
+}
+
+// siblings returns the names of all files and folders in the directory of the named capture.
+func (s *Search) siblings(name string) []string {
+	file, _ := s.locate(name)
+	entries, _ := os.ReadDir(filepath.Dir(file)) // a missing directory has no entries
+	return lists.Map(entries, func(entry fs.DirEntry) string { return path.Join(path.Dir(name), entry.Name()) })
 }
 
 // HasOnlyFailedCaptures reports whether a path is a searched directory that contains no capture,

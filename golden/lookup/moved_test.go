@@ -64,6 +64,14 @@ func TestFindRemedy_Decisions(t *testing.T) {
 			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, isRootImplied: true,
 			want: []string{"cp healthy lost"},
 		},
+		"renamed, with the error of a capture that was packed": {
+			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed.tar.gz",
+			want: []string{"mv healthy lost"},
+		},
+		"renamed, with the error of a capture that was encrypted": {
+			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed.tar.gz.gpg",
+			want: []string{"mv healthy lost"},
+		},
 		"renamed, with the error of a capture that still exists": {
 			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed",
 			want: []string{"mv healthy lost"},

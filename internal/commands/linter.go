@@ -69,15 +69,17 @@ func (inv *invocation) configureAll(l *linter.Linter, captures []load.CaptureRef
 		switch {
 		case cfg.File != nil:
 			selectionErr = cmp.Or(selectionErr, err)
-		case cfg.Path == "":
-			errs = multierror.Append(errs, usageErrorf("%v", err))
-		case !isReported[cfg.Path]:
+		case cfg.Path == "" || !isReported[cfg.Path]:
 			isReported[cfg.Path] = true
 			inv.recordConfigErrors(err)
 			errs = multierror.Append(errs, usageErrorf("%s", err.Error())) // one line for each mistake
 		}
 	}
-	return cmp.Or(errs.ErrorOrNil(), selectionErr)
+	if errs != nil {
+		return errs
+	}
+	inv.recordConfigErrors(selectionErr)
+	return selectionErr
 }
 
 // recordConfigErrors adds each error in err, which may be nil, to inv.configErrors.

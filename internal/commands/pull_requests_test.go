@@ -420,7 +420,7 @@ func TestWorkflow_ExplainsPullRequest(t *testing.T) {
 	}
 }
 
-// follow finds the way to go on in the lines of a summary. If that is a cure, it checks that the
+// follow finds the next step in the lines of a summary. If that is a cure, it checks that the
 // command makes the job pass.
 func (r repository) follow(p pullRequest, lines []string) {
 	i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, p.way) })

@@ -46,9 +46,9 @@ func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	return groups
 }
 
-// HasRoomFor reports whether item may be added to a list that must not grow much beyond limit. Once
-// the list has that length, it takes only one item of each kind, and only of a few kinds. So the
-// memory is bounded, but a flood of one kind does not keep out the others.
+// HasRoomFor reports whether item may be added to a list that must not grow much beyond limit. Beyond
+// limit, the list accepts one item of each kind, for at most 20 kinds. So the memory is bounded,
+// but a flood of one kind does not keep out the others.
 func HasRoomFor[T any, K comparable](list []T, item T, limit int, kindOf func(T) K) bool {
 	const maxKinds = 20
 	isOfKind := func(other T) bool { return kindOf(other) == kindOf(item) }

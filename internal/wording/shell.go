@@ -35,5 +35,6 @@ func quotePath(path, goos string) string {
 			return `"` + path + `"`
 		}
 	}
-	return ShellQuote(path)
+	// A raw line break would let the rest of the name pass for another command, or for our advice.
+	return strings.ReplaceAll(ShellQuote(path), "\n", `'$'\n''`)
 }

@@ -33,3 +33,9 @@ func TestShellQuotePath_YieldsNoOption(t *testing.T) {
 		})
 	}
 }
+
+func TestShellQuotePath_StaysOnOneLine(t *testing.T) {
+	if got, want := quotePath("a\n  b", "linux"), `'a'$'\n''  b'`; got != want {
+		t.Errorf("quotePath() = %s, want %s", got, want)
+	}
+}

@@ -31,8 +31,8 @@ func (g Gap) Position() text.Position {
 // HasLine reports whether g.Position has a line and a column.
 func (g Gap) HasLine() bool { return g.Position().Line > 0 }
 
-// IsAboutFile reports whether Describe says all that String does: g has a line, or its file is named
-// after its document.
+// IsAboutFile reports whether Describe identifies the document even without its key: g has a line,
+// or its file is named after the key.
 func (g Gap) IsAboutFile() bool {
 	return g.HasLine() || g.Key != "" && KeyFromFileName(string(g.Source)) == g.Key
 }
@@ -167,7 +167,7 @@ func (g *Gap) blameEarlierError() {
 		return
 	}
 	tail := bytes.TrimSpace(head[bytes.LastIndexByte(head, '}')+1:])
-	if len(tail) > 0 && !bytes.ContainsAny(tail[:1], "/#$") {
+	if len(tail) > 0 && !bytes.ContainsAny(tail[:1], "/#$") && !bytes.ContainsAny(tail[len(tail)-1:], "#$%") {
 		return // the file really is truncated
 	}
 	for start := int64(0); start < g.Pos.Offset; {

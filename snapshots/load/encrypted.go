@@ -120,8 +120,8 @@ func (s *search) isExtracted(archive *encryptedFile, found []*candidate) bool {
 		len(s.withRole(s.freeFiles(s.folderAt(s.root, s.root.relative(archive.folder))), roleLog)) > 0
 }
 
-// liesApart reports whether the encrypted archive at loc is unlikely to be a capture, because it
-// lies inside one of the captures that were found, or in a folder above the one that holds them all.
+// liesApart reports whether the encrypted archive at loc is unlikely to be a capture. That is so if
+// it lies inside a capture that was found, or higher up than the common parent of all captures.
 // An example is secrets.tar.enc in the root of a repository whose captures lie in a subfolder.
 func liesApart(loc location, found []*candidate) bool {
 	if len(found) == 0 {

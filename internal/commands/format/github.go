@@ -107,8 +107,8 @@ func githubLocation(result *diagnosis.Result, at text.Position) string {
 }
 
 // githubLines returns the lines that one capture adds to the log of a GitHub workflow: an
-// annotation for each visible problem and for each mistake. The other notes are annotations only if
-// these do not already report the same. Rules that lacked input are normally not listed (see
+// annotation for each visible problem and for each mistake. A note becomes an annotation only if
+// no problem or mistake already reports it. Rules that lacked input are normally not listed (see
 // listsUndecidedRules).
 func githubLines(options Options, result *diagnosis.Result, notes []captureNote) []githubLine {
 	problems := lists.Filter(report.VisibleProblems(options.Text, &result.Result), func(p *analyze.Problem) bool {
@@ -142,8 +142,8 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 	return all
 }
 
-// addStatus returns the given lines with the status of the cluster. Its label and its prohibitions
-// join the worst annotation. Only a status that is worse than all of them gets one of its own.
+// addStatus appends the cluster's status and prohibitions to the worst annotation among lines. If
+// the status is more severe than all annotations, it adds an annotation instead.
 func addStatus(lines []githubLine, result *diagnosis.Result, status *captureNote) []githubLine {
 	name, verdict := result.Name.String()+": ", result.Verdict
 	slices.SortStableFunc(lines, worstAnnotationFirst)
