@@ -54,22 +54,24 @@ var sealCanFinish = quorumPrecondition(
 		return model.cannotSeal(s, segment, restored) && s.LogWritable(segment.Log) == sim.Yes
 	})
 
-// sealPrecondition returns the form of sealCanFinish that suits the action, which begins a seal.
-func (d *definition) sealPrecondition() *precondition {
+// sealGuards returns the forms of sealCanFinish that suit the action, which begins a seal.
+func (d *definition) sealGuards() []*precondition {
 	switch {
 	case d.takesDown == restartsNodes:
-		return sealCanFollowRestart
+		return requires(sealCanFollowRestart)
 	case d.changesPlacement:
-		return sealOfPartitionsCanFinish
+		listsPartitions := func(_ *model, args message.Args) bool { return len(args.Partitions) > 0 }
+		return requires(sealCanFinish.unless(listsPartitions), logsOfPartitionsCanBeSealed)
 	}
-	return sealCanFinish
+	return requires(sealCanFinish)
 }
 
-// sealOfPartitionsCanFinish is sealCanFinish for the logs of Args.Partitions, if the step lists any.
-// An unfreeze may thus end the outage of one partition while the log of another cannot be sealed.
-var sealOfPartitionsCanFinish = sealCanFinish.unless(func(model *model, args message.Args) bool {
-	blocked := retire.PartitionsOf(model.capture().Snapshot, sealCanFinish.blockedLogs(model, args))
-	return len(args.Partitions) > 0 && !lists.Overlap(args.Partitions, blocked)
+// logsOfPartitionsCanBeSealed is logsCanBeSealed for the logs of Args.Partitions. An unfreeze may
+// thus end the outage of one partition while the log of another cannot be sealed. It is useless
+// for that other partition, even if the log has stopped already: a new leader needs the seal.
+var logsOfPartitionsCanBeSealed = logsCanBeSealed.unless(func(model *model, args message.Args) bool {
+	blocked := retire.PartitionsOf(model.capture().Snapshot, logsCanBeSealed.blockedLogs(model, args))
+	return !lists.Overlap(args.Partitions, blocked)
 })
 
 // sealCanFollowRestart is sealCanFinish for a step that restarts Args.Nodes, or any node if that

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -93,7 +94,7 @@ func TestDrainCanFollow_Decisions(t *testing.T) {
 	})
 }
 
-func TestSealPrecondition_Decisions(t *testing.T) {
+func TestSealGuards_Decisions(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		fact   given.Fact
@@ -109,13 +110,15 @@ func TestSealPrecondition_Decisions(t *testing.T) {
 			actions.RestoreNodeName.For(message.Args{Nodes: nodeList{5}, OtherNodes: nodeList{4}}), sim.Yes},
 		{"the repair of another node", given.Down(5), actions.SetAdvertisedHost.For(message.Nodes(5)), sim.No},
 		{"an unfreeze of the log's partition", nil, actions.UnfreezeLeadership.For(message.Partitions(0)), sim.No},
+		{"the same after the log has stopped", given.Down(2), actions.UnfreezePlacement.For(message.Partitions(0)), sim.No},
 		{"an unfreeze of another partition", nil, actions.UnfreezeLeadership.For(message.Partitions(1)), sim.Yes},
 		{"a stop of all workers for another partition", nil, actions.AbandonSnapshots.For(message.Partitions(1)), sim.No},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			m := modelOf(t, given.All(needsFourthMember, row.fact), nil)
-			if got := definitionOf(row.action.Kind).sealPrecondition().holds(m, row.action.Args); got != row.want {
-				t.Errorf("holds() = %v, want %v", got, row.want)
+			holds := func(guard *precondition) bool { return guard.holds(m, row.action.Args) == sim.Yes }
+			if got := yesIf(lists.All(definitionOf(row.action.Kind).sealGuards(), holds)); got != row.want {
+				t.Errorf("the guards hold: %v, want %v", got, row.want)
 			}
 		})
 	}
