@@ -148,8 +148,8 @@ func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
 	givesUp := func(step actions.Step) bool { return step.Action == actions.NoKnownRepair }
 	defers := func(step actions.Step) bool { return step.Action == actions.CaptureAgain }
 	for _, branch := range branches {
-		own := lists.Filter(e.Steps, func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch })
-		path := lists.Filter(plan, func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch })
+		isOnPath := func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch }
+		own, path := lists.Filter(e.Steps, isOnPath), lists.Filter(plan, isOnPath)
 		hasNoNextReport := slices.ContainsFunc(path, givesUp) && !slices.ContainsFunc(path, planner.Recaptures)
 		switch {
 		case slices.ContainsFunc(own, givesUp), !isPlanned, len(own) == 0 && hasNoNextReport:

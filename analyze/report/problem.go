@@ -160,14 +160,7 @@ func (p *ProblemList) formatPos(at *text.Position) string {
 // analyze.Location.Dir) in front of the file name, so that the reader can open the file. It leaves
 // out a directory that lies outside the working directory, unless options.IsReadLocally is set.
 func FormatPosIn(options page.Options, dir string, at *text.Position) string {
-	return FormatPos(new(PosIn(options, dir, *at)))
-}
-
-// PosIn returns the given position with the capture's directory dir in front of its file name, so
-// that an editor can open it. It returns the position unchanged if it does not point into a file,
-// or if dir lies outside the working directory and options.IsReadLocally is not set.
-func PosIn(options page.Options, dir string, at text.Position) text.Position {
-	return at.In(options.ShownDir(dir))
+	return FormatPos(new(at.In(options.ShownDir(dir))))
 }
 
 // OwnSteps returns the remediation steps that a report prints directly below the problem, because

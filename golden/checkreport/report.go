@@ -97,11 +97,8 @@ func (r *Report) Failures() []*Entry {
 	failures := lists.Filter(slices.Concat(r.Captures, r.Vanished), func(e *Entry) bool {
 		return e.State != golden.Matching && !(e.State == vanished && e.MayHaveMoved)
 	})
-	byUrgency := make([][]*Entry, lowestUrgency+1)
-	for _, e := range failures {
-		urgency := e.urgency()
-		byUrgency[urgency] = append(byUrgency[urgency], e)
-	}
+	byUrgency := lists.GroupBy(failures, (*Entry).urgency)
+	slices.SortFunc(byUrgency, func(a, b []*Entry) int { return a[0].urgency() - b[0].urgency() })
 	return slices.Concat(byUrgency...)
 }
 
@@ -242,9 +239,7 @@ func (e *Entry) Changes() *golden.Difference {
 // of its dated series shows.
 func (e *Entry) IsRepeat() bool { return e.Further != nil && e.Changes() == nil && e.Unchecked == nil }
 
-const lowestUrgency = 5
-
-// urgency ranks an entry that fails, from 0 for the worst to lowestUrgency. The order is that in
+// urgency ranks an entry that fails, with 0 for the worst. The order is that in
 // which the check command lists captures.
 func (e *Entry) urgency() int {
 	d, problems := e.Changes(), e.NewProblems()

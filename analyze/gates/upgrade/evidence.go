@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze"
@@ -58,11 +59,8 @@ func (e *evaluator) isRequired(kind documents.Kind) bool {
 func (e *evaluator) checkEvidence() {
 	var failed detection
 	if unchecked := analyze.WhyClusterUnchecked(e.Snapshot); unchecked != nil {
-		if mistake := unchecked.Outcome().Mistake; mistake != nil {
-			failed.add(mistake.Position(), "%s", mistake.Reason)
-		} else {
-			failed.add(text.Position{}, "%s", unchecked.Reason)
-		}
+		why := cmp.Or(unchecked.Outcome().Mistake, &documents.Gap{Reason: unchecked.Reason})
+		failed.add(why.Position(), "%s", why.Reason)
 	}
 	for _, gap := range e.Gaps {
 		if e.isFailedEvidence(gap) {
