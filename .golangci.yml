@@ -25,6 +25,7 @@ linters:
         - G115 # conversions are checked where the number is read
         - G304 # reading files that the user names is what the tool is for
         - G602 # does not see earlier bounds checks
+        - G703 # as G304
     gocritic:
       disabled-checks: [ifElseChain, offBy1]
     staticcheck:
