@@ -334,9 +334,9 @@ func (r *run) enqueue(action actions.Action, goals []int, follows int) {
 	r.queue = slices.Insert(slices.Clone(r.queue), i, queued)
 }
 
-// withdraw converts action to a queuedAction that serves the given goals, without queuing it. If
-// the queue contains an action that can share a step with it, withdraw removes that action from the
-// queue and merges it into the result, so that the plan does not get the step twice.
+// withdraw takes a request for the same step as action out of the queue, and returns both merged
+// into one entry. So the plan does not get the step twice. If the queue has no such request, the
+// entry holds only action and its goals. The caller decides whether to queue the entry.
 func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
 	var askers []int
 	key := keyOf(&action)

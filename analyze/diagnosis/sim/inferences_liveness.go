@@ -124,8 +124,8 @@ func (e *ClusterEvidence) isFailingToStart(node *Node) bool {
 // an up-to-date row for the node, that row decides. Otherwise any of these signs is enough:
 //   - A peer reported the node as down (reportedDown).
 //   - The node's storage state is data-loss.
-//   - restatectl could not connect to the node (clientFailed), and only other nodes responded
-//     to the remaining probes.
+//   - restatectl could not connect to the node (clientFailed). The other requests of the capture
+//     got no response from it either, although some other node did respond.
 func (e *ClusterEvidence) appearsDead(node *Node, reportedDown, clientFailed bool) bool {
 	live := e.Capture.Live.Node(node.ID)
 	hasCurrentRow := live != nil && live.State != "" && !node.hasOutlived(live.Generation)
@@ -237,7 +237,8 @@ func (e *ClusterEvidence) inferUnobservedLinks() {
 
 // isMissedOnlyByUnknownPeer reports whether some peer failed to reach the running node at index i,
 // and the capture does not show which peer that was. It returns false if an identified peer failed
-// to reach the node too, or if an unidentified peer did reach it.
+// too. It also returns false if another observation, likewise from an unidentified peer, shows a
+// working connection.
 func (e *ClusterEvidence) isMissedOnlyByUnknownPeer(i int) bool {
 	signals := &e.observed.nodes[i]
 	isMissed := signals.unreachableFromUnknownPeer && !signals.reachedByUnknownPeer
