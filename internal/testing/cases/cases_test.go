@@ -41,6 +41,12 @@ type testCase struct {
 	Never []string `yaml:"never"`
 	// Omits are regular expressions that the text of check must match with --steps, but not without.
 	Omits []string `yaml:"omits"`
+
+	// line is the number of the line on which the case begins.
+	line int
+	// comment holds the lines of the nearest comment above the case, which says what was true of the
+	// cluster.
+	comment string
 }
 
 // An edit replaces each match of a regular expression in the files whose base name matches a glob.
@@ -67,7 +73,8 @@ func TestCases(t *testing.T) {
 		t.Fatal("found no cases.yaml, want one for each subject")
 	}
 	for _, file := range files {
-		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
+		subject := filepath.Base(filepath.Dir(file))
+		t.Run(subject, func(t *testing.T) {
 			t.Parallel()
 			content, err := os.ReadFile(file)
 			if err != nil {
@@ -83,9 +90,8 @@ func TestCases(t *testing.T) {
 					if c.Edit != nil {
 						args[len(args)-1] = editedCopy(t, args[len(args)-1], c.Edit)
 					}
-					got := c.answerTo(t, args)
-					if failures := c.failures(got); failures != nil {
-						t.Errorf("%s\n\n%s", strings.Join(failures, "\n"), got.text)
+					if message := c.failureMessage(subject, c.answerTo(t, args)); message != "" {
+						t.Error(message)
 					}
 				})
 			}
@@ -100,6 +106,22 @@ func parseCases(t *testing.T, content []byte) (cases []testCase) {
 	}
 	if len(cases) == 0 {
 		t.Fatal("the file has no cases, want at least one")
+	}
+	lines := strings.Split(string(content), "\n")
+	located, comment := 0, ""
+	for i, line := range lines {
+		switch {
+		case strings.HasPrefix(line, "#") && i > 0 && strings.HasPrefix(lines[i-1], "#"):
+			comment += line + "\n"
+		case strings.HasPrefix(line, "#"):
+			comment = line + "\n"
+		case strings.HasPrefix(line, "- "):
+			cases[located].line, cases[located].comment = i+1, comment
+			located++
+		}
+	}
+	if located != len(cases) {
+		t.Fatalf("%d lines begin with a dash, want one for each of the %d cases", located, len(cases))
 	}
 	return cases
 }
@@ -197,6 +219,17 @@ func (c testCase) answerTo(t *testing.T, args []string) (got answer) {
 	return got
 }
 
+// failureMessage returns the file and line of c, its comment, each of its statements that does not
+// hold for got, and the text of got. It returns "" if all hold. subject is the folder of the case.
+func (c testCase) failureMessage(subject string, got answer) string {
+	failures := c.failures(got)
+	if failures == nil {
+		return ""
+	}
+	return fmt.Sprintf("\n%s/%s/cases.yaml:%d:\n%s%s\n\n%s",
+		testpath.CapturesDir, subject, c.line, c.comment, strings.Join(failures, "\n"), got.text)
+}
+
 // failures describes each statement of c that does not hold for got.
 func (c testCase) failures(got answer) (failures []string) {
 	fail := func(format string, args ...any) { failures = append(failures, fmt.Sprintf(format, args...)) }
@@ -256,6 +289,43 @@ func containerOf(path string) string {
 		return path[:i]
 	}
 	return "@this"
+}
+
+func TestFailureMessage_HasFileLineAndComment(t *testing.T) {
+	cases := parseCases(t, []byte(`- {run: without a comment, exit: [1]}
+
+# A remark on the whole file.
+
+# N3 got an invalid value.
+# It exited at its next start.
+- run: below its comment
+  exit:
+    - 1
+
+- {run: shares that comment, exit: [1]}
+# The value was corrected.
+- {run: below another comment, exit: [1]}
+- {run: passes, exit: [0]}
+`))
+	const (
+		file    = "\ninternal/testing/testdata/settings/cases.yaml"
+		invalid = "# N3 got an invalid value.\n# It exited at its next start.\n"
+		failure = "exit code 0, want one of [1]\n\nYES"
+	)
+	want := map[string]string{
+		"without a comment":     file + ":1:\n" + failure,
+		"below its comment":     file + ":7:\n" + invalid + failure,
+		"shares that comment":   file + ":11:\n" + invalid + failure,
+		"below another comment": file + ":13:\n# The value was corrected.\n" + failure,
+		"passes":                "",
+	}
+	got := make(map[string]string)
+	for _, c := range cases {
+		got[c.Run] = c.failureMessage("settings", answer{text: "YES"})
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("failureMessage() mismatch (-want +got):\n%s", diff)
+	}
 }
 
 func TestFailures_ReportEachFalseStatement(t *testing.T) {
