@@ -45,8 +45,9 @@ func RealSets(t testing.TB) (sets []Set) {
 	return append(sets, Set{"examples", examples})
 }
 
-// sourcesIn returns the archives below dir, except those of server logs. If there are none, the
-// captures are directories, and it returns dir.
+// sourcesIn returns the archives below dir, except those of server logs, followed by the
+// directories that are captures and contain none of those archives. If there is no archive at all,
+// it returns dir.
 func sourcesIn(t testing.TB, dir string) (sources []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
@@ -60,6 +61,19 @@ func sourcesIn(t testing.TB, dir string) (sources []string) {
 	}
 	if sources == nil {
 		return []string{dir}
+	}
+	// An error concerns an archive, which findIn reports, or says that dir has only txtar archives.
+	found, _ := load.Find(dir + "/...")
+	absolute, err := filepath.Abs(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, capture := range found {
+		path := dir + strings.TrimPrefix(capture.Path, absolute)
+		isBelow := func(source string) bool { return strings.HasPrefix(source, path+string(filepath.Separator)) }
+		if info, err := os.Stat(path); err == nil && info.IsDir() && !slices.ContainsFunc(sources, isBelow) {
+			sources = append(sources, path)
+		}
 	}
 	return sources
 }
