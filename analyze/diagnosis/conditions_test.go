@@ -175,7 +175,7 @@ func TestCheck_VerdictNamesRecordsWithoutCopy(t *testing.T) {
 func TestCheck_HeadlineMentionsDisksOnlyOfStoppedNodes(t *testing.T) {
 	for name, want := range map[string]bool{"processes-killed.tar.gz": true, "hosts-off.tar.gz": false} {
 		t.Run(name, func(t *testing.T) {
-			s := testcapture.Open(t, "hosts-off/lost-hosts-send-the-user-in-a-circle/"+name)
+			s := testcapture.Open(t, "hosts-off/two-log-servers-lost/"+name)
 			label := invariant.Check(t, s, rules.All(), analyze.Options{}).Verdict.Label
 			if got := strings.Contains(label, "DISKS"); got != want {
 				t.Errorf("Verdict.Label = %q; it mentions disks: %t, want %t", label, got, want)

@@ -63,7 +63,7 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 	removal := func(step string) string {
 		return testpath.Captures("exports/removed-node-1.7.12/" + step + "/metadata")
 	}
-	restore := testcapture.Extract(t, testpath.Captures("agreement/restore.tar.zst"))
+	restore := testcapture.Extract(t, testpath.Captures("changes/restored-from-backup.tar.zst"))
 	emptyExport := t.TempDir()
 	if err := os.CopyFS(emptyExport, fstest.MapFS{"nodes_config.json": {}, "bifrost_config.json": {}}); err != nil {
 		t.Fatal(err)

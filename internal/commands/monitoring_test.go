@@ -18,13 +18,13 @@ import (
 )
 
 var (
-	readyCapture  = testpath.Captures("restarts/gate-ready/capture.tar.gz")
+	readyCapture  = testpath.Captures("restarts/all-nodes-ready/capture.tar.gz")
 	monitoringDir = "../../docs/monitoring"
 )
 
 func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 	for capture, want := range map[string]struct{ has, lacks []string }{
-		testpath.Captures("restarts/gate-node-down/capture.tar.gz"): {has: []string{
+		testpath.Captures("restarts/node-down/capture.tar.gz"): {has: []string{
 			`_service{cluster_name="daily",state="degraded"} 1`, `_service{cluster_name="daily",state="available"} 0`,
 			`_partitions{cluster_name="daily",state="no-redundancy"} 4`, `_fault_tolerance{cluster_name="daily",state="none"} 1`,
 			`_node_findings{cluster_name="daily",node="N`,
@@ -56,7 +56,7 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 // A Pushgateway rejects duplicate series, and node_exporter a second HELP line for a name.
 func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
 	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus",
-		readyCapture, testpath.Captures("restarts/gate-node-down/capture.tar.gz"))
+		readyCapture, testpath.Captures("restarts/node-down/capture.tar.gz"))
 	seen := make(map[string]bool)
 	for line := range strings.Lines(metrics) {
 		series := line[:strings.LastIndexByte(line, ' ')]

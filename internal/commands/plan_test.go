@@ -24,7 +24,7 @@ func commandsAt(t *testing.T, args []string, paths ...string) (commands []string
 
 // N4 was removed too early, which blocks an upgrade.
 func TestPlan_IsTheSameInAllCommands(t *testing.T) {
-	capture := testpath.Captures("repairs/upgrade-step-order.tar.gz")
+	capture := testpath.Captures("upgrades/absent-member-before-upgrade.tar.gz")
 	want := commandsAt(t, []string{"check", capture}, `captures.0.plan.#(stage=="repair")#|@this`)
 	if len(want) < 2 {
 		t.Fatalf("the plan of check has the commands %q, want at least 2", want)

@@ -47,7 +47,7 @@ func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
 }
 
 func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
-	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "github", testpath.Captures("repairs/upgrade-step-order.tar.gz"))
+	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "github", testpath.Captures("upgrades/absent-member-before-upgrade.tar.gz"))
 	if !matchesWrapped(`::error .*%0Aupgrade-step-order\.tar\.gz: AVAILABLE, DATA AT RISK`, stdout) {
 		t.Errorf("the annotation lacks the state of the cluster:\n%s", stdout)
 	}
@@ -66,7 +66,7 @@ func TestExplain_ListsEveryFeatureOfUpgrade(t *testing.T) {
 
 // The error that blocks an upgrade is the finding of check, and refers to the same commands.
 func TestUpgrade_ReportsTheFindingOfCheck(t *testing.T) {
-	capture := testpath.Captures("repairs/upgrade-step-order.tar.gz")
+	capture := testpath.Captures("upgrades/absent-member-before-upgrade.tar.gz")
 	const finding = `findings.#(rule=="nodeset-removed-node").`
 	type findingFacts struct {
 		Fingerprint, AffectedCount string

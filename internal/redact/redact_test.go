@@ -250,7 +250,7 @@ func TestNew_KeepsTLSErrorsAndIPv6(t *testing.T) {
 
 // New fails if the report changes, as it would if the address of N1 got two pseudonyms.
 func TestNew_KeepsAddressOfOtherCluster(t *testing.T) {
-	found, err := load.Loader{}.FindOne(testpath.Captures("claims/own-cluster.tar.gz"))
+	found, err := load.Loader{}.FindOne(testpath.Captures("foreign-data/own-cluster.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 func TestHasRunningLogServer_IgnoresRowsFromDataDirectory(t *testing.T) {
 	for name, want := range map[string]bool{"repaired": true, "data-directory": false} {
 		t.Run(name, func(t *testing.T) {
-			capture := testcapture.Open(t, "outages/only-node-cannot-clear-its-mark/"+name+".tar.gz")
+			capture := testcapture.Open(t, "lost-disks/only-node-marked-data-loss/"+name+".tar.gz")
 			if len(capture.Live.Loglets) == 0 {
 				t.Fatal("the input has no rows of loglet_workers")
 			}
@@ -23,7 +23,7 @@ func TestHasRunningLogServer_IgnoresRowsFromDataDirectory(t *testing.T) {
 }
 
 func TestConfiguredStoreType_NeedsNoClusterName(t *testing.T) {
-	capture := testcapture.Open(t, "outages/refused-bucket-is-no-missing-quorum/with-config.tar.gz")
+	capture := testcapture.Open(t, "external-stores/bucket-refuses-after-restart/with-config.tar.gz")
 	capture.Configs[0].ClusterName = "orders"
 	if got := capture.ConfiguredStoreType(); got != evidence.ObjectStore {
 		t.Errorf("ConfiguredStoreType() = %q, want %q", got, evidence.ObjectStore)

@@ -13,7 +13,7 @@ import (
 // flushed nothing, and the replacement for the replica of N1 is starting on a node that has not
 // restarted. Whether or not that replica is overdue, it has no store to resume from.
 func TestNeededForReplay_IgnoresReplicaThatStartsWithoutStore(t *testing.T) {
-	capture := testcapture.Open(t, "outages/starting-replica-silences-the-warning/down.tar.gz")
+	capture := testcapture.Open(t, "grown/replicas-cannot-start/down.tar.gz")
 	for name, mayStillStart := range map[string]bool{"overdue": false, "just placed": true} {
 		t.Run(name, func(t *testing.T) {
 			model := durability.New(capture, func(cluster.PartitionID, cluster.NodeID) bool { return mayStillStart })

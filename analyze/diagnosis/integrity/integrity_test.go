@@ -76,7 +76,7 @@ func TestStoreDefects_InconsistentReads_Decisions(t *testing.T) {
 		"no partition has started":                      {edits{noReplicas}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			capture := testcapture.Open(t, "outages/store-answers-null-at-random/three-nulls.tar.gz")
+			capture := testcapture.Open(t, "external-stores/store-answers-null-at-random/three-nulls.tar.gz")
 			for _, edit := range row.edits {
 				edit(capture)
 			}

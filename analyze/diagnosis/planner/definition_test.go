@@ -36,9 +36,6 @@ func TestCatalog_PreconditionChangesNoTrait(t *testing.T) {
 
 func TestCatalog_PreconditionChangesNoPlan(t *testing.T) {
 	for _, set := range testcapture.RealSets(t) {
-		if !slices.Contains([]string{"double-faults", "examples", "health", "repairs"}, set.Name) {
-			continue
-		}
 		for _, input := range set.Find(t) {
 			t.Run(input.Name, func(t *testing.T) {
 				capture, err := load.Open(input.Path)

@@ -50,7 +50,7 @@ func TestLossWithout_IncludesPartitionsOfMovedLogs(t *testing.T) {
 func TestLossWithout_CountsNoWaitingReplicaAfterMove(t *testing.T) {
 	for id, want := range map[cluster.NodeID][]cluster.PartitionID{2: {1, 3}, 3: {0, 2}, 4: nil} {
 		t.Run(id.String(), func(t *testing.T) {
-			capture := testcapture.Open(t, "outages/restart-round-hides-its-downtime/joined.tar.gz")
+			capture := testcapture.Open(t, "grown/lost-disk-without-repository/joined.tar.gz")
 			m := capturedModel(health.Assess(capture))
 			m.leftMetadata, m.drained = []cluster.NodeID{1}, []cluster.NodeID{1}
 			m.movedLogs = []cluster.LogID{0, 1, 2, 3}

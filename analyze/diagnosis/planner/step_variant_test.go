@@ -88,7 +88,7 @@ func TestDiagnoseStoreAccess_StatesWhatTheCaptureShows(t *testing.T) {
 		"with-error":  "403 Forbidden",
 	} {
 		t.Run(name, func(t *testing.T) {
-			capture := testcapture.Open(t, "outages/refused-bucket-is-no-missing-quorum/"+name+".tar.gz")
+			capture := testcapture.Open(t, "external-stores/bucket-refuses-after-restart/"+name+".tar.gz")
 			do := stepOn(capture, actions.Action{Kind: actions.DiagnoseStoreAccess}).Do.String()
 			if !strings.Contains(do, want) {
 				t.Errorf("the instruction is %q, want %q in it", do, want)

@@ -20,7 +20,7 @@ func TestReachCluster_LooksForMetadataServersOnlyIfTheyMayExist(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			capture := testcapture.Open(t, "outages/refused-bucket-is-no-missing-quorum/"+name+".tar.gz")
+			capture := testcapture.Open(t, "external-stores/bucket-refuses-after-restart/"+name+".tar.gz")
 			triage := &triage{status: health.Assess(capture), snapshot: capture}
 			got := kindsOf(triage.reachCluster(&health.Condition{Cause: health.Cause(evidence.AwaitingStore)}))
 			if !slices.Equal(got, want) {
@@ -36,7 +36,7 @@ func TestJoinCluster_SuspectsExternalStoreOnlyWithoutMetadataServer(t *testing.T
 		evidence.AwaitingStore: true, evidence.Joining: false, evidence.Unprovisioned: false,
 	} {
 		t.Run(string(reason), func(t *testing.T) {
-			capture := testcapture.Open(t, "outages/refused-bucket-is-no-missing-quorum/with-log.tar.gz")
+			capture := testcapture.Open(t, "external-stores/bucket-refuses-after-restart/with-log.tar.gz")
 			capture.Observations = evidence.Observations{{Reason: reason}}
 			list := kindsOf((&triage{snapshot: capture}).joinCluster(new(health.Condition)))
 			if got := slices.Contains(list, actions.DiagnoseStoreAccess); got != want {

@@ -59,8 +59,8 @@ func TestInferences(t *testing.T) {
 			o.State = evidence.Dead
 		}
 	}
-	restarted := testcapture.FindAll(t, testpath.Captures("claims/restart-during-capture.tar.gz"))[0]
-	stopped := testcapture.FindAll(t, testpath.Captures("suspicions/stopped-during-capture.tar.gz"))[0]
+	restarted := testcapture.FindAll(t, testpath.Captures("capturing/restart-during-capture.tar.gz"))[0]
+	stopped := testcapture.FindAll(t, testpath.Captures("capturing/stopped-during-capture.tar.gz"))[0]
 	suspended := healthy()
 	suspended.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingDisableScheduler, Value: "true"}}
 

@@ -78,7 +78,7 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
-	report := evaluateFile(t, "upgrades/fix-and-pause/capture.tar.gz")
+	report := evaluateFile(t, "upgrades/healthy-1.7.12/capture.tar.gz")
 	report.Steps = step
 	report.Findings = []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{Rule: "c", Title: "m", Steps: step}}}
 	text := page.Options{}.Render(upgrade.Printable(report))
@@ -116,11 +116,11 @@ func TestPrintable_BeginsWithProhibitionsAt80Columns(t *testing.T) {
 		prohibition string
 		maxLines    int
 	}{
-		"upgrades/first-screen/exports":           {lastRule, 23},
-		"upgrades/first-screen/full.tar.gz":       {lastRule, 40},
-		"upgrades/first-screen/halfway.tar.gz":    {lastRule, 42},
-		"upgrades/first-screen/wait.tar.gz":       {"Do not restart any node", 15},
-		"exports/removed-node-1.7.12/4-tombstone": {"Keep any old disk", 22},
+		"upgrades/rolling-from-1.7.12/exports":        {lastRule, 23},
+		"upgrades/rolling-from-1.7.12/full.tar.gz":    {lastRule, 40},
+		"upgrades/rolling-from-1.7.12/halfway.tar.gz": {lastRule, 42},
+		"upgrades/rolling-from-1.7.12/wait.tar.gz":    {"Do not restart any node", 15},
+		"exports/removed-node-1.7.12/4-tombstone":     {"Keep any old disk", 22},
 	} {
 		t.Run(path, func(t *testing.T) {
 			text := page.Options{Width: 80}.Render(upgrade.Printable(evaluateFile(t, path)))

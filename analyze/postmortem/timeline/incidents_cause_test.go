@@ -97,8 +97,8 @@ func TestTimeline_ServerLogsKeepTheStoreAsACause(t *testing.T) {
 	namesStore := func(i *timeline.Incident) bool { return strings.Contains(i.Title, store) }
 	compared := 0
 	for _, rec := range []struct{ dir, captures string }{
-		{"causes/silent-store", "captures"},
-		{"causes/frozen-leader", "capture.tar.gz"},
+		{"outages/silent-store", "captures"},
+		{"outages/frozen-leader", "capture.tar.gz"},
 		{"two-outages.tar.zst", "full"},
 		{"many-incidents.tar.zst", "full"},
 		{"single.tar.zst", "captures"},

@@ -20,7 +20,7 @@ import (
 // restart, the replacement of a node, and a scale-down. Its logs are reduced to the messages about
 // nodes, leaders and segments. The .tsv file has a row for each successful request: the partition,
 // and the start and the end in milliseconds after plannedStart.
-const plannedOperations = "history/calm/planned-operations"
+const plannedOperations = "history/routine/planned-operations"
 
 var plannedStart = time.Date(2026, 12, 31, 18, 54, 40, 0, time.UTC)
 

@@ -68,8 +68,8 @@ func realSeries(t *testing.T) map[string]series {
 		"two-outages": {"."}, "many-incidents": {"."}, "single": {"."},
 		"mixed":     {"failover", "logged-outage", "recovered", "trim-gap", "trim-point", "two-removals"},
 		"incidents": {"listed-after-trim", "removal-then-loss", "two-errors", "two-outages"},
-		"omissions": {"half-of-an-outage", "no-replica", "worsens", "silent-store", "two-outages", "new-nodes",
-			"chain-of-effects"},
+		"exports-beside-captures": {"removed-then-killed", "no-replica", "trimmed-then-drained", "silent-store",
+			"two-outages", "new-nodes", "chain-of-effects"},
 	} {
 		root := testcapture.Extract(t, testpath.Captures("history/"+archive+".tar.zst"))
 		for _, dir := range dirs {

@@ -119,7 +119,7 @@ func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
 }
 
 func TestHTML_ProhibitionsShowCommandsAsCode(t *testing.T) {
-	report := checkedReport(t, testcapture.Open(t, "hosts-off/hosts-off-lose-the-provision-ban/hosts-off.tar.gz"))
+	report := checkedReport(t, testcapture.Open(t, "hosts-off/two-of-three-lost/hosts-off.tar.gz"))
 	report.Captures[0].FillLayout()
 	if want := "Do not run <code>restatectl provision</code>"; !strings.Contains(string(renderHTML(t, report)), want) {
 		t.Errorf("the page lacks %q", want)

@@ -39,9 +39,10 @@ func TestSteps_QuoteSettingValuesVerbatim(t *testing.T) {
 
 // Each format that prints the plan has all its commands, in order.
 func TestPlan_IsTheSameInAllFormats(t *testing.T) {
-	captures := must(filepath.Glob(testpath.Captures("repairs/*.tar.gz")))
-	if len(captures) == 0 {
-		t.Fatal("found no capture in repairs, want at least one")
+	isSeries := func(path string) bool { return filepath.Base(filepath.Dir(path)) == "history" }
+	captures := slices.DeleteFunc(must(filepath.Glob(testpath.Captures("*/*.tar.gz"))), isSeries)
+	if len(captures) < 200 {
+		t.Fatalf("found %d captures, want at least 200", len(captures))
 	}
 	for _, capture := range captures {
 		result := checkWithAllRules(t, must(load.Open(capture)))

@@ -35,8 +35,8 @@ var wordPatterns = []*regexp.Regexp{
 
 // Each of these captures fails, has data at risk, or stops a gate, because of a different word.
 var capturesWithBadWords = []string{
-	"restarts/gate-catching-up/capture.tar.gz",
-	"restarts/gate-node-down/capture.tar.gz",
+	"restarts/node-catching-up/capture.tar.gz",
+	"restarts/node-down/capture.tar.gz",
 	"health/captures/storage-dataloss-1.7.12-3-data-loss-state.txtar",
 	"health/captures/patched-faults-1.7.12-05-bifrost-log3-missing.txtar",
 	"health/captures/impossible-replication-1.7.12-1-after-config-set.txtar",

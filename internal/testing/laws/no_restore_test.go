@@ -43,7 +43,7 @@ var discontinuities = map[string]timeline.Impact{
 	"recordings/foreign-snapshots.tar.zst/01.tar/capture/logs": timeline.ImpactOtherCluster,
 	"recordings/foreign-snapshots.tar.zst/02.tar/capture/logs": timeline.ImpactOtherCluster,
 	// Two trials ran one after the other, each on an empty volume, with the same name and address.
-	"history/unwitnessed/node-that-never-joined-called-back.tar.zst": timeline.ImpactOtherCluster,
+	"history/one-node/restarted-on-another-port.tar.zst": timeline.ImpactOtherCluster,
 }
 
 // logVariants are ways to pass the same logs. None may add a restore or a replacement.

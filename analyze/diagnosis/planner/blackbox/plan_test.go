@@ -579,7 +579,7 @@ func TestPlan_ChangesNothingWhileALogIsMissing(t *testing.T) {
 // N1 runs a cluster of its own. Its volume would pass for a new one, and a start would bring that
 // cluster back.
 func TestNewPlan_SetsOtherClusterAsideFirst(t *testing.T) {
-	status := health.Assess(testcapture.FindAll(t, testpath.Captures("claims/own-cluster.tar.gz"))[0])
+	status := health.Assess(testcapture.FindAll(t, testpath.Captures("foreign-data/own-cluster.tar.gz"))[0])
 	for _, kind := range []actions.Kind{actions.InspectVolume, actions.StartOnOriginalDisk, actions.ReplaceLostNode} {
 		t.Run(string(kind), func(t *testing.T) {
 			steps := stepsFor(status, kind.For(message.Nodes(1)))

@@ -1,6 +1,7 @@
-# bad-index and replication-unsatisfiable were captured after a patch of the metadata store. The exports in this folder
-# are intact. The cases damage them, or those of other folders.
-# TestDamagedExport_KeepsTheMemberAndGetsNoStep tries each kind of damage on two more.
+# bad-index and replication-unsatisfiable were captured after a patch of the metadata store, and
+# edited-nodes.tar.zst was edited by hand. The cases damage the other exports in this folder, or
+# those of other folders. TestDamagedExport_KeepsTheMemberAndGetsNoStep tries each kind of damage on
+# two more.
 
 # A mistyped name takes nothing from the verdict or the prohibitions, and is no conflict of names.
 - run: check outage
@@ -60,7 +61,7 @@
   says: ['N4 \(removed\)', 'N3 unreadable read-write', 'Warning: \S*nodes_config.json:\d+:\d+: "name" is missing']
 
 # The log metadata is cut off, so any segment may need the node that lost its data.
-- run: check ../seals/unseen-logs-cut-off.tar.gz
+- run: check ../seals/data-loss-log-metadata-cut-off.tar.gz
   exit: [3]
   says: ['any old disk of N3', 'Do not remove any log server', 'N3 to provisioning, or start it with an empty disk']
 
@@ -115,7 +116,7 @@
 
 # The snapshots are newer than the logs. Their repair is withheld, but what it forbids is not. An interval would
 # start the trims that no step may make.
-- run: check ../repairs/abandon-mixes-histories.tar.gz
+- run: check ../repositories/snapshots-newer-than-logs.tar.gz
   edit: [{files: nodes_config.json, replace: '"name": ?"', with: '"nom": "'}]
   exit: [3]
   says: ['Do not restart single workers, and do not add one', 'Do not delete a partition store',
@@ -245,7 +246,7 @@
   never: ['provisioning', 'log-server-data-loss']
 
 # The metadata servers list their members, so the quorum does not depend on the states.
-- run: check ../restarts/gate-node-down/capture.tar.gz
+- run: check ../restarts/node-down/capture.tar.gz
   edit: [{files: nodes_config.json, replace: '"member"', with: '7'}]
   exit: [3]
   json: {captures.0.health.metadata.state: no-redundancy}
@@ -320,7 +321,7 @@
   says: ['DATA AT RISK', 'any old disk of N1 and N2', 'Do not remove any log server']
 
 # Nor does it turn a dedicated log server into a worker that lacks the snapshot repository.
-- run: check ../all-clears/correct-drop-is-clean/capture.tar.gz
+- run: check ../stuck-trims/bucket-after-a-drop/capture.tar.gz
   edit: [*renamed]
   exit: [3]
   never: [trim-gap]
@@ -347,3 +348,26 @@
   edit: [{files: nodes_config.json, replace: '"Tombstone"', with: '"tombstone"'}]
   exit: [3]
   says: ['Meanwhile: Do not restart any node']
+
+# A log server was deleted by hand from "nodes", but not from name_lookup. That is one fault.
+- run: check edited-nodes.tar.zst/member
+  exit: [1]
+  says: ['1 ERROR', 'nodeset-unknown-node', 'do not start N2 with an empty disk', 'Likewise, do not start a node']
+  never: ['node-name-conflict', '(?i)no repair']
+  omits: ['Remediation']
+
+# No nodeset explains the stray name.
+- run: check edited-nodes.tar.zst/stray
+  exit: [1]
+  says: ['node-name-conflict']
+
+# An edit left a comma.
+- run: check edited-nodes.tar.zst/syntax
+  exit: [3]
+  says: ['nodes_config\.json:\d+', 'Correct the file']
+
+# No edit brings back the end of a file.
+- run: check edited-nodes.tar.zst/cut
+  exit: [3]
+  says: ['metadata get']
+  never: ['Correct the file']

@@ -21,3 +21,12 @@
 - run: check wal-dir-copied.tar.gz/...
   exit: [0]
   never: ['(?i)capture-damaged|whole store again|with an empty one', '2 captures']
+
+# After `ldb repair`, a table refers to a blob file that is gone. `ldb scan` reported corruption.
+- run: check blob-file-missing/n1.tar.gz
+  exit: [3]
+  says: ['\d+\.blob']
+
+# After `ldb repair`, the old manifest lies in the folder lost. The node had all writes.
+- run: check repaired-store-lost-folder/n1.tar.gz
+  exit: [0]

@@ -211,3 +211,25 @@
 - run: upgrade --to 1.8.1 captures.tar.zst/ipv6/first
   exit: [1]
   says: [Set advertised-host of N1, 'Upgrade to Restate 1\.7\.14 first', check --steps]
+
+# Restate 1.8.1, three nodes behind Traefik 3.7.1. One was killed, and another exited at its start
+# because of the proxy's 502. N1 was healthy, and the proxy closed its connections to both.
+- run: check dead-peers-behind-proxy.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="node-flaky")#': []
+  says: ['OUTAGE', 'N2 and N3 are down', '502 Bad Gateway']
+  never: ['packet loss']
+
+# Restate 1.7.12, two nodes behind HAProxy 2.6.12, whose timeout closed an idle connection. Every
+# call got its response.
+- run: check proxy-closes-idle-link.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="node-flaky")#': []
+  says: [AVAILABLE]
+
+# N2 came back at the former address of N3. No server was renamed, and starting N3 repaired the cluster.
+- run: check taken-address.tar.gz
+  exit: [1]
+  says: ['(?s)Find\s+out\s+whether\s+N3.*start\s+N3.*Only\s+if\s+N3']

@@ -103,75 +103,75 @@
   exit: [0]
 
 # Restate 1.8.1: the destination in the file of n3 became bucket/snap. After a stop, n3 exited at each start.
-- run: whatif --without n3 yes-for-a-file-that-cannot-start/no-scheme.tar.gz
+- run: whatif --without n3 invalid-file-of-a-running-node/no-scheme.tar.gz
   exit: [1]
   says: ['destination is not a bucket URL']
 
 # The same capture. The other nodes can restart.
-- run: whatif --without n1 yes-for-a-file-that-cannot-start/no-scheme.tar.gz
+- run: whatif --without n1 invalid-file-of-a-running-node/no-scheme.tar.gz
   exit: [0]
 
 # A quote is missing in the file of n3, so the capture script could not copy it.
-- run: whatif --without n3 yes-for-a-file-that-cannot-start/not-toml.tar.gz
+- run: whatif --without n3 invalid-file-of-a-running-node/not-toml.tar.gz
   exit: [0, 1, 3]
   says: ['n3.toml: the capture could not copy this configuration file: invalid TOML']
 
 # The file of n3 has an invalid duration.
-- run: whatif --without n3 yes-for-a-file-that-cannot-start/bad-duration.tar.gz
+- run: whatif --without n3 invalid-file-of-a-running-node/bad-duration.tar.gz
   exit: [1]
   says: [snapshot-interval]
 
 # The file was corrected.
-- run: whatif --without n3 yes-for-a-file-that-cannot-start/corrected.tar.gz
+- run: whatif --without n3 invalid-file-of-a-running-node/corrected.tar.gz
   exit: [0]
 
 # Restate 1.7.12: N2 froze as the capture began. N1 and N3 responded, and got its replicas afterwards.
-- run: check healthy-nodes-are-said-not-to-respond/capture.tar.gz
+- run: check node-freezes-during-capture/capture.tar.gz
   exit: [0, 3]
   says: [node-dead, 'lacks rows of N1 and N3']
   never: ['N1 and N3 did not respond']
 
 # Restate 1.7.12: N2 was removed too early, and N4 is starting. Once N4 was up, a trim worked without N2.
-- run: check start-is-blamed-on-the-removed-node/starting.tar.gz
+- run: check start-beside-a-removed-node/starting.tar.gz
   exit: [1]
   says: ['N4 is still starting', 'no write quorum without N2 and N4', 'cannot read segment 5_1 without N2 and N4']
 
 # N4 has started.
-- run: check start-is-blamed-on-the-removed-node/started.tar.gz
+- run: check start-beside-a-removed-node/started.tar.gz
   exit: [1]
   says: ['--trim-log']
   json: {'captures.0.findings.#(rule=="log-trim-blocked")#.rule': []}
 
 # Restate 1.8.1: restate-2 was killed at 04:50:29, and its next process repeats its last warning.
-- run: timeline logs/later-warning-erases-a-crash.tar.gz/logs
+- run: timeline logs/warning-repeats-after-a-crash.tar.gz/logs
   exit: [0]
   says: ['(?i)all partitions', '04:50:29', '04:51:19']
   never: ['(?i)lines are missing', '(?i)unobserved', 'log 1 cannot get a new segment']
   json: {'nodes.#(name=="restate-2").downtimes.0.cause': crashed}
 
 # The same logs, 38 s shorter.
-- run: timeline logs/later-warning-erases-a-crash.tar.gz/earlier
+- run: timeline logs/warning-repeats-after-a-crash.tar.gz/earlier
   exit: [0]
   says: ['(?i)all partitions', '04:50:29']
   never: ['(?i)lines are missing']
 
 # The longer logs, without 27 s of n1.log.
-- run: timeline logs/later-warning-erases-a-crash.tar.gz/lines-missing
+- run: timeline logs/warning-repeats-after-a-crash.tar.gz/lines-missing
   exit: [0]
   says: ['(?i)missing|incomplete']
 
 # Restate 1.8.1: the clock of N3 is 3 s ahead, and another node started a few seconds ago.
-- run: check restart-hides-clock-skew/restarted.tar.gz
+- run: check clock-skew-and-restart/restarted.tar.gz
   exit: [0, 1, 3]
   says: ['DEGRADED: N3 [^.]*its peers consider it dead', 'node-clock-skew|node-unreachable']
 
 # The same clock, before that restart.
-- run: check restart-hides-clock-skew/before.tar.gz
+- run: check clock-skew-and-restart/before.tar.gz
   exit: [0, 1, 3]
   json: {'captures.0.findings.#(rule=="node-clock-skew")#.fingerprint': [node-clock-skew@node/N3]}
 
 # A node is starting, and all clocks are right.
-- run: check restart-hides-clock-skew/no-skew.tar.gz
+- run: check clock-skew-and-restart/no-skew.tar.gz
   exit: [0, 1, 3]
   json: {'captures.0.findings.#(rule=="node-clock-skew")#.fingerprint': []}
 

@@ -223,3 +223,215 @@
   exit: [0]
   json: {captures.0.health.metadata.state: available}
   never: ['refuses writes', 'Do not restart any node']
+
+# Three nodes were migrated to etcd. They keep the state member, without the role. The cluster
+# served every write.
+- run: check --fail-on warning migrated-cluster/documents.tar.gz
+  exit: [0]
+  says: [assumes that the metadata was migrated]
+- run: upgrade --to 1.8 migrated-cluster/documents.tar.gz
+  exit: [3]
+  json: {verdict: unknown}
+- run: whatif --survey migrated-cluster/documents.tar.gz
+  exit: [3]
+  never: [OUTAGE]
+- run: whatif --without N2 migrated-cluster/documents.tar.gz
+  exit: [3]
+  json: {answer: unknown}
+- run: removable N2 migrated-cluster/documents.tar.gz
+  exit: [1]
+  json: {undecided.0.missing: [sql/config]}
+- run: check --fail-on warning migrated-cluster/capture.tar.gz
+  exit: [0]
+  json: &external
+    captures.0.health.service: available
+    captures.0.health.metadata.quorum: null
+    'captures.0.health.conditions.#(kind=="external-store-assumed")': null
+
+# Without the setting, the store is known to be external because it responded.
+- run: check --fail-on warning migrated-cluster/capture.tar.gz
+  edit: &no-type [{files: sql-config.json, replace: 'metadata-client\.type', with: other}]
+  exit: [0]
+  json: *external
+
+# The setting outranks the roles.
+- run: check migrated-cluster/capture.tar.gz
+  edit: [{files: sql-config.json, replace: '"etcd"', with: '"replicated"'}]
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="role-state-mismatch").severity': warning}
+
+# After a migration to an object store, `nodes remove` accepted the drained N3. The cluster served
+# every write.
+- run: removable N3 migrated-node-drained/capture.tar.gz
+  exit: [0]
+  json: &removable {'nodes.0.steps.#.action': [stop-nodes, remove-nodes]}
+
+# N1 was only a metadata server, and has been stopped since the migration. The cluster served every
+# write.
+- run: check --fail-on warning migrated-dedicated-server/capture.tar.gz
+  exit: [0]
+  json: *external
+- run: check --fail-on warning migrated-dedicated-server/capture.tar.gz
+  edit: *no-type
+  exit: [0]
+  json: *external
+- run: upgrade --to 1.8 migrated-dedicated-server/capture.tar.gz
+  exit: [0]
+  json: {'findings.#(gate=="unneeded-node-down").class': warning}
+- run: removable N1 migrated-dedicated-server/capture.tar.gz
+  exit: [1]
+  json: &drop-role
+    'nodes.0.blockers.#.kind': [metadata-role]
+    nodes.0.steps.0.action: drop-metadata-role
+    nodes.0.restatectl.accepts: false
+
+# As the second ingress, N1 would be needed.
+- run: upgrade --to 1.8 migrated-dedicated-server/capture.tar.gz
+  edit: [{files: nodes_config.json, replace: '"metadata-server"', with: '"http-ingress"'}]
+  exit: [1]
+  json: {'findings.#(gate=="health").class': blocker}
+
+# Restate 1.8.1 under load. `nodes remove` refused the former metadata server N5, and accepted it
+# after the first step. Then N4 joined, and N3 was removed by its steps. The cluster served every
+# write.
+- run: removable N5 migrated-to-etcd/server-stopped.tar.gz
+  exit: [1]
+  json: *drop-role
+- run: removable N5 migrated-to-etcd/role-dropped.tar.gz
+  exit: [0]
+  json: *removable
+- run: upgrade --rollback-to 1.7.12 migrated-to-etcd/drained-stopped.tar.gz
+  exit: [0]
+  json: {'remaining.#.name': [n1, n2, n4]}
+- run: check --fail-on warning --require-fault-tolerance migrated-to-etcd/replaced.tar.gz
+  exit: [0]
+  json: *external
+
+# Had the stopped N3 been the first to be rolled back, the others might stop too.
+- run: upgrade --rollback-to 1.7.12 migrated-to-etcd/drained-stopped.tar.gz
+  edit: [{files: nodes_config.json, replace: '(n3.restate.test:5122/",\s*"binary_version": )"1.8.1"', with: '$1"1.7.12"'}]
+  exit: [1]
+  json: {'findings.#(gate=="health").class': blocker}
+
+# Restate 1.8.1. The only node exits at its start, because etcd has the alarm NOSPACE.
+- run: check exit-on-full-etcd.tar.gz
+  exit: [3]
+  says: ['database space exceeded', 'the metadata store is full']
+
+# The bucket with the metadata was silent, and a node was killed.
+- run: check silent-store.tar.gz
+  exit: [1]
+  says: [OUTAGE, not restart any node, N2 is down]
+
+# Restate 1.8.1, one node, metadata in a bucket that answers 403 after a restart of the node. The cluster has no metadata
+# server. Only with-error.tar.gz was taken by a capture script that asks with --single-address.
+- run: check bucket-refuses-after-restart/capture.tar.gz
+  exit: [1]
+  says: ['(?i)bucket|object store']
+  never: ['too few metadata servers']
+- run: check bucket-refuses-after-restart/with-config.tar.gz
+  exit: [1]
+  says: ['(?i)bucket|object store']
+  never: ['too few metadata servers']
+- run: check bucket-refuses-after-restart/with-log.tar.gz
+  exit: [1]
+  says: ['(?i)bucket|object store']
+  never: ['too few metadata servers']
+- run: check bucket-refuses-after-restart/capture.tar.gz
+  exit: [1]
+  says: ['OUTAGE', '(?i)(do not|never) run `restatectl provision']
+  never: ['Run: restatectl provision']
+- run: check bucket-refuses-after-restart/with-error.tar.gz
+  exit: [1]
+  says: ['403 Forbidden"', 'Do not run `restatectl provision']
+  never: ['too few metadata servers', 'SignatureDoesNotMatch']
+- run: check bucket-refuses-after-restart/with-config.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#.action': [diagnose-store-access]
+- run: check bucket-refuses-after-restart/with-log.tar.gz
+  exit: [1]
+  says: ['Never run `restatectl provision']
+  never: ['metadata-client\.addresses']
+
+# Restate 1.8.1, one node, metadata in three members of etcd. One member was replaced by an empty etcd that formed its own
+# cluster, so about a third of all reads returned null. Half of six registrations failed.
+- run: check store-answers-null-at-random/three-nulls.tar.gz
+  exit: [0, 1, 3]
+  says: ['WARNING|ERROR|UNKNOWN|DEGRADED']
+- run: check store-answers-null-at-random/nodes-null.tar.gz
+  exit: [0, 1, 3]
+  says: ['WARNING|ERROR|UNKNOWN|DEGRADED']
+- run: check store-answers-null-at-random/before.tar.gz
+  exit: [0]
+  says: ['AVAILABLE']
+  never: ['WARNING|ERROR|UNKNOWN|DEGRADED']
+- run: check store-answers-null-at-random/three-nulls.tar.gz
+  exit: [1]
+  says: ['lacked bifrost_config in one read', 'same store', 'Do not restart any node', 'Do not run `restatectl provision']
+
+# Restate 1.8.1, metadata on MinIO. A second `rclone sync` had dropped Content-Encoding from the
+# partition table. The node had its id, and became ready once the header was back.
+- run: check joined-without-partition-table.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#.action': [restore-store-contents, restore-content-encoding, start-possible-peers]
+  says: ['has joined its cluster, but has not loaded the partition table', 'Do not run `restatectl provision`']
+
+# The same capture, edited: the node has all documents, and is still starting.
+- run: check joined-without-partition-table.tar.gz
+  edit:
+    - {files: nodes.txt, replace: 'v0      v0', with: 'v1      v3'}
+  exit: [1]
+  json:
+    'captures.0.plan.#.action': [start-possible-peers, inspect]
+  says: ['has joined its cluster, but is not ready', 'Do not run `restatectl provision`']
+
+# Edited: the node is a metadata server, so its store is not a bucket.
+- run: check joined-without-partition-table.tar.gz
+  edit:
+    - {files: nodes.txt, replace: 'META  NODES', with: 'META    NODES'}
+    - {files: nodes.txt, replace: '-     v7', with: 'Member  v7'}
+  exit: [1]
+  json:
+    'captures.0.plan.#.action': [restore-store-contents, start-possible-peers]
+
+# Edited: only the server log shows that the node has an id.
+- run: check joined-without-partition-table.tar.gz
+  edit:
+    - {files: nodes.txt, replace: '(?s).+', with: ''}
+    - {files: 1.log, replace: "Trying to join the provisioned cluster 'shop'", with: 'My Node ID is N1:5'}
+  exit: [1, 3]
+  says: ['Do not run `restatectl provision`']
+  never: ['Run: restatectl provision']
+
+# Edited: nothing shows an id, so the cluster may be new.
+- run: check joined-without-partition-table.tar.gz
+  edit:
+    - {files: nodes.txt, replace: '(?s).+', with: ''}
+  exit: [1, 3]
+  says: ['Run: restatectl provision']
+
+# All objects had lost the header, and the node exited at its start.
+- run: check lost-header-in-log.tar.gz
+  exit: [3]
+  json:
+    'captures.0.plan.0.action': restore-content-encoding
+  says: ['expected map', 'Restate 1\.5 or older']
+
+# A whole copy of a bucket from which partition_table had been deleted. The node did not become
+# ready after its next restart. A filtered copy looks the same, so this is not an error.
+- run: check bucket-without-partition-table.tar.gz
+  exit: [3]
+  json:
+    'captures.0.outcome.state': not-checked
+    'captures.0.findings.#(severity=="error")#': []
+  says: ['NOT CHECKED: the copy of the bucket has no partition_table']
+- run: check whole-bucket.tar.gz
+  exit: [0]
+  says: ['NO PROBLEMS FOUND']
+
+# A lifecycle rule had deleted schema_registry. The running node still served its one service.
+- run: check expired-schema.tar.gz
+  exit: [1]
+  says: ['2 partitions · captured', 'schema registry is missing']

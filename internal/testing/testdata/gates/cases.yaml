@@ -24,7 +24,7 @@
   says: ['N4', '(?s)\nSteps.*--trim-log']
 
 # Here the trim lacks a write quorum without the removed N3. Its repair must not displace the restarts.
-- run: upgrade --to 1.8.2 ../repairs/trim-needs-write-quorum.tar.gz
+- run: upgrade --to 1.8.2 ../absent-members/sealed-without-write-quorum.tar.gz
   exit: [0]
   says: ['(?s)\nSteps.*--trim-log.*\d\. Restart .*causes downtime']
 
@@ -104,17 +104,17 @@
   says: ['Do not restart']
 
 # Edited by hand: the store has no schema registry, but the nodes use one. Only a warning reports that.
-- run: upgrade --to 1.8.2 store-may-be-older.tar.gz
+- run: upgrade --to 1.8.2 store-lacks-schema-registry.tar.gz
   exit: [1]
   says: ['older', 'Do not restart']
-- run: check store-may-be-older.tar.gz
+- run: check store-lacks-schema-registry.tar.gz
   exit: [0]
   json: {captures.0.health.fault_tolerance: none}
   says: ['older', 'Do not restart']
-- run: check store-may-be-older.tar.gz unfinished-trim.tar.gz
+- run: check store-lacks-schema-registry.tar.gz unfinished-trim.tar.gz
   exit: [0]
   says: ['; a restart is forbidden']
-- run: check --config known-store.yaml store-may-be-older.tar.gz
+- run: check --config known-store.yaml store-lacks-schema-registry.tar.gz
   exit: [0]
   says: ['1 suppressed finding', 'Do not restart']
 
@@ -184,13 +184,13 @@
   says: ['config set --log-replication']
 
 # N1 is still starting after its restart in a round, so a script gets no permission to stop N2.
-- run: whatif --without N2 ../rounds/starting-node-revives-removed-one.tar.gz
+- run: whatif --without N2 ../rounds/node-starting-beside-removed-one.tar.gz
   exit: [1]
   json:
     answer: "no"
     exception: null
 # The round is over. Only the operator knows whether a worker has missed its restart.
-- run: whatif --without N1 ../rounds/next-report-has-the-trim.tar.gz
+- run: whatif --without N1 ../rounds/round-is-over.tar.gz
   exit: [1]
   json:
     answer: "no"

@@ -22,19 +22,19 @@
   never: ['(?i)no (tested )?repair is known']
 
 # N1 has lost its disk, and N4 has joined. Its replicas never caught up until the segments were dropped.
-- run: removable N1 only-member-lost-removable/no-snapshot.tar.gz
+- run: removable N1 only-member-lost-and-replaced/no-snapshot.tar.gz
   exit: [1]
   says: ['if-the-trim-is-stuck']
   never: ['(?i)no (tested )?repair is known', '(?s)Wait until all replicas.*if-the-trim-is-stuck']
-- run: removable N1 only-member-lost-removable/no-snapshot.tar.gz
+- run: removable N1 only-member-lost-and-replaced/no-snapshot.tar.gz
   exit: [1]
   says: ['\ANO', '(?i)old disk of N1 still exists']
   never: ['Run: restatectl nodes remove']
-- run: removable N1 only-member-lost-removable/snapshot.tar.gz
+- run: removable N1 only-member-lost-and-replaced/snapshot.tar.gz
   exit: [1]
   says: ['if-the-trim-is-stuck']
   never: ['(?i)no (tested )?repair is known', '(?s)Wait until all replicas.*if-the-trim-is-stuck']
-- run: removable N1 only-member-lost-removable/snapshot.tar.gz
+- run: removable N1 only-member-lost-and-replaced/snapshot.tar.gz
   exit: [1]
   says: ['\ANO', '(?i)old disk of N1 still exists']
   never: ['Run: restatectl nodes remove']
@@ -160,24 +160,24 @@
   never: ['Run: restatectl logs reconfigure']
 
 # N1 is down. In both clusters, all partitions served with all writes after a kill -9 of N2 and N3.
-- run: check one-node-down-is-no-alarm/born-with-two-copies.tar.gz
+- run: check first-node-down-with-other-copies/born-with-two-copies.tar.gz
   exit: [0]
   never: ['DATA AT RISK', 'OUTAGE', '(?i)crash|memory|flush']
   json:
     'captures.0.health.conditions.#(kind%"cannot-*")': null
     'captures.0.plan.#(action%"*-replicas")': null
-- run: check one-node-down-is-no-alarm/born-with-two-copies.tar.gz
+- run: check first-node-down-with-other-copies/born-with-two-copies.tar.gz
   exit: [0]
   json:
     'captures.0.health.data': safe
     'captures.0.health.conditions.#(kind%"cannot-*")': null
-- run: check one-node-down-is-no-alarm/grown-with-a-snapshot.tar.gz
+- run: check first-node-down-with-other-copies/grown-with-a-snapshot.tar.gz
   exit: [0]
   never: ['DATA AT RISK', 'OUTAGE', '(?i)crash|memory|flush']
   json:
     'captures.0.health.conditions.#(kind%"cannot-*")': null
     'captures.0.plan.#(action%"*-replicas")': null
-- run: check one-node-down-is-no-alarm/grown-with-a-snapshot.tar.gz
+- run: check first-node-down-with-other-copies/grown-with-a-snapshot.tar.gz
   exit: [0]
   json:
     'captures.0.health.data': safe
@@ -216,22 +216,22 @@
   never: ['(?i)first start|cannot be registered|never (finished|joined)']
 
 # N3 lists only the metadata servers N1 and N2, and N1 is stopped. After N2 had stopped too, N3 could not rejoin.
-- run: removable N2 stopped-server-counts-as-an-address/one-stopped.tar.gz
+- run: removable N2 listed-metadata-server-is-stopped/one-stopped.tar.gz
   exit: [0, 1, 3]
   says: ['(?s)N3.{0,100}metadata-client\.addresses|metadata-client\.addresses.{0,60}N3']
-- run: removable N1 stopped-server-counts-as-an-address/one-stopped.tar.gz
+- run: removable N1 listed-metadata-server-is-stopped/one-stopped.tar.gz
   exit: [0]
-- run: removable N1 stopped-server-counts-as-an-address/both.tar.gz
+- run: removable N1 listed-metadata-server-is-stopped/both.tar.gz
   exit: [0]
-- run: removable N1 N2 stopped-server-counts-as-an-address/both.tar.gz
+- run: removable N1 N2 listed-metadata-server-is-stopped/both.tar.gz
   exit: [1]
   says: ['metadata-client\.addresses']
 
 # Restate 1.7.12. All partitions have snapshots, which no replica reports since a restart.
-- run: removable n4 unseen-snapshots-called-missing/capture.tar.gz
+- run: removable n4 snapshots-unreported-after-restart/capture.tar.gz
   exit: [1]
   never: ['they hold the only copies']
-- run: removable n4 unseen-snapshots-called-missing/capture.tar.gz
+- run: removable n4 snapshots-unreported-after-restart/capture.tar.gz
   exit: [1]
   says: ['snapshots create 0-3', '(?i)keep the nodes']
 
@@ -311,3 +311,49 @@
   exit: [1]
   says: ['snapshots create']
   never: ['storage compact --database']
+
+# Restate 1.7.12, grown from one node, without a repository. N1 has lost its disk, and N4 has joined. The replicas on N4 wait
+# for records that only N1 had, so each partition has one active replica. A restart of N2 or N3 stops its partitions for some
+# seconds, and loses nothing. moved.tar.gz was taken after the logs had got new segments.
+- run: removable N1 lost-disk-without-repository/joined.tar.gz
+  exit: [1]
+  says: ['(?i)downtime|unavailable|interrupt']
+  never: ['only if it says YES\.']
+- run: removable N1 lost-disk-without-repository/moved.tar.gz
+  exit: [1]
+  says: ['(?i)downtime|unavailable|interrupt']
+  never: ['only if it says YES\.']
+- run: whatif --without N2 lost-disk-without-repository/moved.tar.gz
+  exit: [1]
+  never: ['\AYES']
+- run: removable N1 lost-disk-without-repository/joined.tar.gz
+  exit: [1]
+  says: ['While N2 restarts, partitions 1 and 3 are unavailable\. While N3 restarts, partitions 0 and 2 are unavailable\.']
+  never: ['While N4 restarts']
+
+# Restate 1.8.1, grown from one node. N1 is down. A snapshot destination was added to the files of the running workers, so the
+# snapshot failed with "not configured". After a flush, all 283 writes survived a kill of both workers.
+- run: check --steps destination-only-in-files/capture.tar.gz
+  exit: [0]
+  says: ['(?is)(?:storage compact|HUP).*Replace a node that cannot come back']
+- run: check --steps destination-only-in-files/capture.tar.gz
+  exit: [0]
+  says: ['(?is)(?:crash|\bkill|memory|flush|power).*Replace a node that cannot come back', '(?i)Start N1 with its existing']
+
+# Restate 1.7.12, grown from one node. The bucket refuses all requests, and N1 is down, so three replacement replicas stay in
+# "starting". after-the-step.tar.gz follows a failed snapshot of partition 2, which flushed its leader. A kill of both workers
+# then stopped partitions 0, 1 and 3 until N1 was back.
+- run: check --steps replicas-cannot-start/down.tar.gz
+  exit: [0]
+  says: ['(?is)(?:snapshots create (?:0-3|--)|storage compact).*Replace a node that cannot come back']
+- run: check --steps replicas-cannot-start/after-the-step.tar.gz
+  exit: [0]
+  says: ['(?is)(?:snapshots create|storage compact).*Replace a node that cannot come back']
+- run: check --steps replicas-cannot-start/down.tar.gz
+  exit: [0]
+  says: ['(?i)Start N1 with its existing']
+  never: ['OUTAGE', 'DATA AT RISK']
+- run: check replicas-cannot-start/after-the-step.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind=="cannot-replay").partitions': [0, 1, 3]

@@ -216,3 +216,19 @@
   exit: [1]
   json:
     'captures.0.plan.#(action=="add-metadata-addresses").branch': disk-kept
+
+# N3 exited a second after each start. It is captured while it ran, and between two starts.
+- run: check --all gray/crash-loop-1-up.txtar
+  exit: [0]
+  says: ['node-crash-loop', '(?i)crash.loop', 'were\s+planned', 'restarted\s+on\s+purpose']
+- run: whatif --without N1 gray/crash-loop-1-up.txtar
+  exit: [1]
+  json:
+    answer: wait
+- run: check gray/crash-loop-2-down.txtar
+  exit: [0]
+  says: ['crash\s+loop']
+- run: whatif --without N1 gray/crash-loop-2-down.txtar
+  exit: [1]
+  json:
+    answer: 'no'

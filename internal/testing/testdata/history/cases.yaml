@@ -269,118 +269,118 @@
     'partitions.#(outages.#(to%"*T06:45:5*"))#.partition': [1, 3]
 
 # No server was replaced. Each export was redacted by itself, and so has its own pseudonyms.
-- run: timeline unwitnessed/redacted-exports-look-like-reused-ids.tar.zst/input
+- run: timeline routine/exports-redacted-separately.tar.zst/input
   exit: [0]
   never: ['DATA AT RISK', 'nodeset-removed-node', '(?i)reused']
 
 # The same input.
-- run: diff unwitnessed/redacted-exports-look-like-reused-ids.tar.zst/input/quiet-20261231T001735Z.tar unwitnessed/redacted-exports-look-like-reused-ids.tar.zst/input/quiet-20261231T001811Z.tar
+- run: diff routine/exports-redacted-separately.tar.zst/input/quiet-20261231T001735Z.tar routine/exports-redacted-separately.tar.zst/input/quiet-20261231T001811Z.tar
   exit: [0, 1]
   never: ['DATA AT RISK', 'nodeset-removed-node', '(?i)reused']
 
 # The only node (1.8.1) was killed at 00:11:39, and started at 00:11:40. Its log cannot show that it was down so
 # briefly.
-- run: timeline unwitnessed/only-node-crashed-and-all-was-available.tar.zst/input
+- run: timeline one-node/down-for-one-second.tar.zst/input
   exit: [0]
   says: ['(?i)outage|unavailable']
   never: ['All partitions were available', 'starting at 00:11:40']
 
 # The same input.
-- run: timeline --format json unwitnessed/only-node-crashed-and-all-was-available.tar.zst/input
+- run: timeline --format json one-node/down-for-one-second.tar.zst/input
   exit: [0]
   says: ['"impact":\s*"outage"']
 
 # The only node (1.8.1, idle) was killed at 11:05:00, and started at 11:06:31. Its last line before that is of
 # 11:04:41.
-- run: timeline unwitnessed/outage-starts-when-the-only-node-returns.tar.zst/input
+- run: timeline one-node/killed-while-idle.tar.zst/input
   exit: [0]
   says: ['between 11:04:41 and 11:06:31']
   never: ['All partitions were available', 'starting at 11:06:3']
 
 # The same input.
-- run: timeline --format json unwitnessed/outage-starts-when-the-only-node-returns.tar.zst/input
+- run: timeline --format json one-node/killed-while-idle.tar.zst/input
   exit: [0]
   says: ['"impact":\s*"outage"']
 
 # Two nodes crashed at 00:03:27, and no partition answered for 51 to 73 s. The input has the log of each running
 # process, as after the loss of two pods, and a later capture.
-- run: timeline --format json unwitnessed/outage-in-the-logs-of-new-pods.tar.zst/input
+- run: timeline --format json outages/outage-in-the-logs-of-new-pods.tar.zst/input
   exit: [0]
   says: ['"impact":\s*"outage"', '"headline":\s*"[^"]*00:03:2[6-8]']
   never: ['"ending":\s*"ongoing"']
 
 # Two of three nodes crashed at 08:25:21, and no partition answered for 42 to 76 s. The logs of all nodes begin
 # after the last election before that, as a query of a calm cluster gives them.
-- run: timeline --format json unwitnessed/outage-in-a-window-of-the-logs.tar.zst/input
+- run: timeline --format json outages/outage-in-a-window-of-the-logs.tar.zst/input
   exit: [0]
   says: ['"impact":\s*"outage"', '"headline":\s*"[^"]*08:25:2[0-2]']
   never: ['"ending":\s*"ongoing"']
 
 # Two of three nodes were down, and none of the four partitions answered.
-- run: timeline --format json unwitnessed/total-outage-is-told-as-one-partition.tar.zst/input
+- run: timeline --format json outages/two-of-three-nodes-down.tar.zst/input
   exit: [0]
   says: ['(?i)"(headline|cause)":\s*"[^"]*(at least (partition|one|1 )|(all|other|more|further|remaining) partitions|others|partitions (0|1)-3)']
 
 # N4, the only worker, was removed by force. No partition answered.
-- run: timeline --format json unwitnessed/outage-does-not-name-the-removed-node.tar.zst/input
+- run: timeline --format json removals/only-worker-removed.tar.zst/input
   exit: [0]
   says: ['"(headline|cause)":\s*"[^"]*(N4[^".]*removed|remov[^".]*N4)']
 
 # No log was writable in the first capture. In the second, all are, and only partition 3 is unavailable.
-- run: timeline unwitnessed/lasting-outage-keeps-its-first-extent.tar.zst/input
+- run: timeline outages/outage-shrinks.tar.zst/input
   exit: [0]
   says: ['(?i)partition 3\b', 'partition 3 remained unavailable']
 
 # The selected time ends before the log begins, so the header has no period.
-- run: timeline --since 10:00:00 --until 10:01:00 unwitnessed/crash-dated-by-the-restart.tar.zst/server.log
+- run: timeline --since 10:00:00 --until 10:01:00 one-node/crash-after-a-quiet-time.tar.zst/server.log
   exit: [0]
   says: ['the logs do not cover that time']
   never: ['to 10:01:00 UTC']
 
 # One real server of 1.8.1 answered at 11:01:50, was killed then, and was started at 11:04:21: an outage of
 # about 154 s. Its last line before the crash is of 11:01:15. before.tar shows it serving after that line.
-- run: timeline unwitnessed/crash-dated-by-the-restart.tar.zst/server.log
+- run: timeline one-node/crash-after-a-quiet-time.tar.zst/server.log
   exit: [0]
   says: ['11:01:[01]\d|3 min']
   never: ['(?i)(starting|began|beginning|started) at 11:04:21\.', 'unavailable for 3 to 4 s']
 
 # The same input.
-- run: timeline unwitnessed/crash-dated-by-the-restart.tar.zst/server.log unwitnessed/crash-dated-by-the-restart.tar.zst/before.tar unwitnessed/crash-dated-by-the-restart.tar.zst/after.tar
+- run: timeline one-node/crash-after-a-quiet-time.tar.zst/server.log one-node/crash-after-a-quiet-time.tar.zst/before.tar one-node/crash-after-a-quiet-time.tar.zst/after.tar
   exit: [0]
   says: ['11:01:[345]\d|[23] min']
   never: ['(?i)(starting|began|beginning|started) at 11:04:21\.']
 
 # The same input.
-- run: timeline --since 11:02:00 --until 11:04:00 unwitnessed/crash-dated-by-the-restart.tar.zst/server.log
+- run: timeline --since 11:02:00 --until 11:04:00 one-node/crash-after-a-quiet-time.tar.zst/server.log
   exit: [0]
   never: ['(?m)^All partitions were available']
 
 # One real server of 1.8.1 was stopped at 10:53:16 for 22 s. It was killed at 10:54:34, and served again 10 s
 # later. At 10:55:07 it was stopped, and the log ends.
-- run: timeline unwitnessed/only-node-has-no-failover.tar.zst/server.log
+- run: timeline one-node/two-stops-and-a-crash.tar.zst/server.log
   exit: [0]
   says: ['(?i)crash']
   never: ['under 5 s']
 
 # The same input.
-- run: timeline unwitnessed/only-node-has-no-failover.tar.zst/server.log
+- run: timeline one-node/two-stops-and-a-crash.tar.zst/server.log
   exit: [0]
   says: ['\A[^\n]*\n\n(?:[^\n]+\n){0,3}[^\n]*10:55:0[78]']
 
 # crash.log: one real server of 1.6.2 was killed at 11:15:18, and started at 11:16:04. stop.log: another was
 # stopped in order at 11:05:50, for 64 s.
-- run: timeline unwitnessed/crash-of-only-node-called-available.tar.zst/crash.log
+- run: timeline one-node/crash-and-stop-on-1.6.2.tar.zst/crash.log
   exit: [0]
   says: ['(?i)unavailable|outage\b']
   never: ['(?m)^All partitions were available']
 
 # The same input.
-- run: timeline --since 11:15:30 --until 11:16:00 unwitnessed/crash-of-only-node-called-available.tar.zst/crash.log
+- run: timeline --since 11:15:30 --until 11:16:00 one-node/crash-and-stop-on-1.6.2.tar.zst/crash.log
   exit: [0]
   never: ['(?m)^All partitions were available']
 
 # The same input.
-- run: timeline unwitnessed/crash-of-only-node-called-available.tar.zst/stop.log
+- run: timeline one-node/crash-and-stop-on-1.6.2.tar.zst/stop.log
   exit: [0]
   says: ['6[345] s', '11:05:50']
   never: ['(?m)^All partitions were available']
@@ -388,73 +388,73 @@
 # A real server was restarted with a port other than the one that it advertises. It logged "Failed to join", and
 # a request timed out. A second restart repaired it. On 1.6.2 the outage lasted from 11:14:04 to 11:14:47, and
 # on 1.8.1 from 11:12:57 to 11:13:45.
-- run: timeline unwitnessed/node-that-never-joined-called-back.tar.zst/1.6.2.log
+- run: timeline one-node/restarted-on-another-port.tar.zst/1.6.2.log
   exit: [0]
   says: ['\A[^\n]*\n\n(?:[^\n]+\n){0,3}[^\n]*(11:14:0[45]|(?i:unknown))']
   never: ['(?i)(starting|began|beginning|started) at 11:14:45\.', '(?m)^All partitions were available']
 
 # The same input.
-- run: timeline --since 11:14:10 --until 11:14:40 unwitnessed/node-that-never-joined-called-back.tar.zst/1.6.2.log
+- run: timeline --since 11:14:10 --until 11:14:40 one-node/restarted-on-another-port.tar.zst/1.6.2.log
   exit: [0]
   never: ['(?m)^All partitions were available']
 
 # The same input.
-- run: timeline unwitnessed/node-that-never-joined-called-back.tar.zst/1.8.1.log
+- run: timeline one-node/restarted-on-another-port.tar.zst/1.8.1.log
   exit: [0]
   says: ['4[6-9] s', '\A[^\n]*\n\n(?:[^\n]+\n){0,3}[^\n]*11:12:5[78]']
 
 # One real server of 1.8.1 was killed at 11:26:27, and started at 11:27:08. Edited: the times after that start
 # are five times closer together, so that it takes under a second, as on an idle machine.
-- run: timeline unwitnessed/quick-start-hides-a-crash.tar.zst/server.log
+- run: timeline one-node/quick-start-after-a-crash.tar.zst/server.log
   exit: [0]
   says: ['(?i)unavailable|outage\b']
   never: ['(?m)^All partitions were available', '(?i)(starting|began|beginning|started) at 11:27:08\.']
 
 # All partitions stopped at 00:03:27, and six are still unavailable when the logs end. Edited: each line about
 # one of four partitions was repeated for five further ids.
-- run: timeline unwitnessed/some-of-24-partitions-stay-down.tar.zst/logs
+- run: timeline outages/some-of-24-partitions-stay-down.tar.zst/logs
   exit: [0]
   says: ['(?i)until the end|ongoing|still (unavailable|down)|(has|have) been unavailable|last seen|(did|had|have) not recover|remain']
 
 # All four partitions stopped at 00:03:27. Each file in during/ is the beginning of the one in after/.
-- run: timeline unwitnessed/logs-saved-during-and-after.tar.zst/during unwitnessed/logs-saved-during-and-after.tar.zst/after
+- run: timeline outages/logs-saved-during-and-after.tar.zst/during outages/logs-saved-during-and-after.tar.zst/after
   exit: [0]
   says: ['(?i)(all (4 )?partitions|partitions 0-3|4 of 4 partitions) (were )?unavailable']
   never: ['(?i)lines are missing']
 
 # All four partitions stopped at 00:03:27, and partition 3 for longest. The logs of deleted pods are missing.
-- run: timeline unwitnessed/longest-outage-left-unsaid.tar.zst/logs
+- run: timeline outages/one-partition-down-for-longer.tar.zst/logs
   exit: [0]
   says: ['(?i)partition 3\b|(all (4 )?partitions|partitions 0-3) (were )?unavailable']
 
 # Restate 1.8.1: idle logs were moved off the removed N3 while their sequencers ran. The replaced segments had no records.
-- run: timeline calm/idle-logs-moved.tar.zst
+- run: timeline removals/idle-logs-moved.tar.zst
   exit: [0]
   says: ['normal if its log was idle']
   json:
     'errors.0.sealed_empty': 5
 
 # The same two exports.
-- run: diff calm/idle-logs-moved.tar.zst/shop-20261231T192012Z calm/idle-logs-moved.tar.zst/shop-20261231T192020Z
+- run: diff removals/idle-logs-moved.tar.zst/shop-20261231T192012Z removals/idle-logs-moved.tar.zst/shop-20261231T192020Z
   exit: [0, 1]
   says: ['normal if its log was idle']
 
 # Three nodes on one machine became ready within three seconds.
-- run: timeline calm/one-clock.tar.zst
+- run: timeline routine/one-clock.tar.zst
   exit: [0]
   json:
     'events.#(kind=="clock-skew")': null
     'nodes.#': 3
 
 # Three nodes on one machine, of which N3 joined a second after the others.
-- run: timeline calm/late-start-is-no-clock-skew.tar.zst
+- run: timeline routine/third-node-joins-late.tar.zst
   exit: [0]
   json:
     'events.#(kind=="clock-skew")': null
     'nodes.#': 3
 
 # Four periodic exports left empty files while the cluster was down.
-- run: timeline calm/exports-during-an-outage.tar.zst
+- run: timeline outages/exports-during-an-outage.tar.zst
   exit: [3]
   says: ['191940Z and 3 more']
   never: ['get -k bifrost_config']
@@ -462,19 +462,19 @@
     'gaps.#.count': [4]
 
 # The node restate-0 handed over a partition.
-- run: timeline calm/name-keeps-its-case.tar.zst
+- run: timeline routine/first-start-and-handover.tar.zst
   exit: [0]
   says: ['restate-0 gave up leadership']
   never: ['Restate-\d']
 
 # An excerpt of a scale-up, with a capture from eight minutes earlier. Partition 0 changed its leader, and no request failed.
-- run: timeline calm/handover-told-as-long-outage.tar.zst
+- run: timeline routine/handover-in-a-scale-up.tar.zst
   exit: [0]
   says: ['unavailable for 1\.5 s, starting at 23:42:18']
   never: ['OUTAGE']
 
 # The only node stopped at 12:01:09. Its start at 12:01:51 was rotated out of the log, which goes on with 13 elections.
-- run: timeline calm/running-node-did-not-return.tar.zst
+- run: timeline one-node/start-rotated-out-of-the-log.tar.zst
   exit: [0]
   json:
     'incidents.#.impact': [outage]
@@ -482,21 +482,21 @@
     'nodes.0.downtimes.#.to': ['2026-12-31T12:01:54.200Z']
 
 # The drained N1 was stopped, and all requests succeeded. It is the only node that these excerpts name.
-- run: timeline calm/drained-node-stop-called-outage.tar.zst
+- run: timeline routine/drained-node-stopped.tar.zst
   exit: [0]
   says: ['Unknown']
   json:
     'incidents': null
 
 # Excerpts in which all three nodes were paused from 19:13:58 to 19:14:28. Requests to all partitions failed.
-- run: timeline calm/pause-of-all-nodes-is-no-outage.tar.zst
+- run: timeline outages/all-nodes-paused.tar.zst
   exit: [0]
   says: ['unavailable for 30 s, starting at 19:13:58']
   json:
     'incidents.0.partitions.#': 24
 
 # With gossip-failure-threshold = 450, restate-2 was killed at 19:30:24, and declared dead at 19:31:28. No node stalled.
-- run: timeline calm/patient-gossip-invents-outage.tar.zst
+- run: timeline outages/high-gossip-threshold.tar.zst
   exit: [0]
   says: ['19:30:24 restate-2 crashed']
   never: ['All partitions were unavailable']
@@ -505,7 +505,7 @@
     'metadata_quorum_losses': []
 
 # Whole logs at the level warn, with a pause and two crashes. No link was broken.
-- run: timeline calm/warn-logs-ask-for-a-longer-excerpt.tar.zst
+- run: timeline outages/logs-at-level-warn.tar.zst
   exit: [0]
   says: ['log level info']
   never: ['longer excerpt']
@@ -513,7 +513,7 @@
     'events.#(kind=="broken-link")': null
 
 # A second pod exited three times on the locked data directory of the only node, which served all 257 requests.
-- run: timeline calm/second-pod-called-crash.tar.zst
+- run: timeline one-node/second-pod-on-locked-directory.tar.zst
   exit: [0]
   says: ['another process uses its data directory']
   json:
@@ -522,7 +522,7 @@
     'events.#.count': [3]
 
 # Excerpts in which no pod reached another from 06:44:30. The partitions were unavailable for 67 to 87 s.
-- run: timeline calm/all-nodes-isolated-is-no-incident.tar.zst
+- run: timeline outages/all-nodes-isolated.tar.zst
   exit: [0]
   says: ['OUTAGE from 06:44:30']
   json:
@@ -530,26 +530,26 @@
     'incidents.0.nodes.#': 3
 
 # An upgrade from 1.7.12 to 1.8.1. Partition 0 acknowledged nothing for 40 s, while its new leader migrated it.
-- run: timeline calm/timeline-misses-the-migration.tar.zst
+- run: timeline outages/slow-migration.tar.zst
   exit: [0]
   says: ['partition 0 unavailable for 38 s']
   json:
     'events.#(kind=="migration")#.partitions': [[0]]
 
 # N2 lost its data. The later export was edited by hand, as after a start with an empty disk and without a trim.
-- run: diff calm/emptied-server-called-resolved.tar.zst/before calm/emptied-server-called-resolved.tar.zst/after
+- run: diff removals/emptied-server.tar.zst/before removals/emptied-server.tar.zst/after
   exit: [0, 1]
   says: ['Undecided: the storage state changed']
   never: ['Resolved']
 
 # The same two exports.
-- run: timeline calm/emptied-server-called-resolved.tar.zst/before calm/emptied-server-called-resolved.tar.zst/after
+- run: timeline removals/emptied-server.tar.zst/before removals/emptied-server.tar.zst/after
   exit: [0]
   json:
     'errors.#.ending': [undecided]
 
 # Real exports of such a repair, after which all old segments were trimmed.
-- run: diff calm/emptied-server-called-resolved.tar.zst/trimmed/before calm/emptied-server-called-resolved.tar.zst/trimmed/after
+- run: diff removals/emptied-server.tar.zst/trimmed/before removals/emptied-server.tar.zst/trimmed/after
   exit: [0, 1]
   says: ['Resolved']
   never: ['Undecided']
@@ -603,37 +603,37 @@
     'metadata_changes.#(description%"Restate: *")#.repeated': [true, true, true]
 
 # The host was short of CPU, and gossip was late. Partitions 1-3 acknowledged all requests.
-- run: timeline --partition 2 --since 03:46:08 --until 03:46:14 busy/late-gossip-is-no-outage.tar.zst
+- run: timeline --partition 2 --since 03:46:08 --until 03:46:14 busy/late-gossip.tar.zst
   exit: [0]
   json:
     'incidents': null
 
 # The same, half a minute later.
-- run: timeline --partition 1 --since 03:46:38 --until 03:46:43 busy/late-gossip-is-no-outage.tar.zst
+- run: timeline --partition 1 --since 03:46:38 --until 03:46:43 busy/late-gossip.tar.zst
   exit: [0]
   json:
     'incidents': null
 
 # Partition 0 was silent in that time.
-- run: timeline --partition 0 --since 03:46:10 --until 03:46:40 busy/late-gossip-is-no-outage.tar.zst
+- run: timeline --partition 0 --since 03:46:10 --until 03:46:40 busy/late-gossip.tar.zst
   exit: [0]
   json:
     'incidents.#.impact': [outage]
 
 # It was also silent during a lost campaign.
-- run: timeline --partition 0 --since 03:43:51 --until 03:43:53 busy/late-gossip-is-no-outage.tar.zst
+- run: timeline --partition 0 --since 03:43:51 --until 03:43:53 busy/late-gossip.tar.zst
   exit: [0]
   json:
     'incidents.#.impact': [outage]
 
 # A won campaign followed.
-- run: timeline --partition 0 --since 03:43:57 --until 03:44:02 busy/late-gossip-is-no-outage.tar.zst
+- run: timeline --partition 0 --since 03:43:57 --until 03:44:02 busy/late-gossip.tar.zst
   exit: [0]
   json:
     'incidents.#.impact': [outage]
 
 # The network never failed, and two of three metadata servers always ran.
-- run: timeline busy/late-gossip-is-no-outage.tar.zst
+- run: timeline busy/late-gossip.tar.zst
   exit: [0]
   says: ['n3 lost contact with other nodes for 18 s, the longest of 6 times']
   never: ['(?s)n3 lost contact.*n3 lost contact']
@@ -642,7 +642,7 @@
     'metadata_quorum_losses': []
 
 # Gossip was on time from then on.
-- run: timeline --since 03:48:00 busy/late-gossip-is-no-outage.tar.zst
+- run: timeline --since 03:48:00 busy/late-gossip.tar.zst
   exit: [0]
   json:
     'caveats': []
@@ -655,7 +655,7 @@
     'incidents.#.impact': [outage]
 
 # Partitions were silent for up to 41 s from 03:26:30. The window shows only a part of that.
-- run: timeline busy/end-of-an-outage-told-as-all.tar.zst
+- run: timeline busy/logs-begin-in-an-outage.tar.zst
   exit: [0]
   says: ['OUTAGE for at least 17 s', 'ended after 03:27:02']
   json:
@@ -670,14 +670,14 @@
     'incidents.0.impact': outage
 
 # Only the running containers. All partitions had been down for 85 s, and a handover followed.
-- run: timeline busy/restart-hidden-by-a-handover.tar.zst
+- run: timeline busy/handover-after-an-outage.tar.zst
   exit: [0]
   says: ['The logs begin with a restart']
   json:
     'incidents.0.impact': outage
 
 # After a handover of 2 s, n2 was killed and started on an empty volume.
-- run: timeline busy/lost-disk-is-no-incident.tar.zst
+- run: timeline busy/lost-disk-after-a-handover.tar.zst
   exit: [0]
   json:
     'incidents.#.impact': [data-at-risk, outage]
@@ -685,14 +685,14 @@
     'events.#(kind=="disk-lost")#.name': [n2]
 
 # Two of three log servers were down from 03:16:54 to 03:17:14. The idle leader of partition 0 logged nothing.
-- run: timeline --partition 0 --since 03:16:30 busy/idle-partition-called-available.tar.zst/logs
+- run: timeline --partition 0 --since 03:16:30 busy/idle-partition-in-an-outage.tar.zst/logs
   exit: [0]
   says: ['Unknown']
   json:
     'partitions.0.unknown.#': 1
 
 # Before that, only one node was down at a time.
-- run: timeline --partition 0 --since 03:14:10 --until 03:16:30 busy/idle-partition-called-available.tar.zst/logs
+- run: timeline --partition 0 --since 03:14:10 --until 03:16:30 busy/idle-partition-in-an-outage.tar.zst/logs
   exit: [0]
   says: ['were available']
   json:
@@ -700,18 +700,18 @@
     'partitions.0.outages': []
 
 # A capture was taken while both were down.
-- run: check busy/idle-partition-called-available.tar.zst/outage.tar.gz
+- run: check busy/idle-partition-in-an-outage.tar.zst/outage.tar.gz
   exit: [1]
   says: ['4 of 4']
 
 # That capture alone does not show their return.
-- run: timeline busy/idle-partition-called-available.tar.zst/outage.tar.gz
+- run: timeline busy/idle-partition-in-an-outage.tar.zst/outage.tar.gz
   exit: [0]
   json:
     'errors.#(rule=="node-dead")#.ending': [ongoing, ongoing]
 
 # The capture adds partition 0 to the outage, and the logs bound its errors.
-- run: timeline busy/idle-partition-called-available.tar.zst
+- run: timeline busy/idle-partition-in-an-outage.tar.zst
   exit: [0]
   json:
     'caveats': []
@@ -719,13 +719,13 @@
     'errors.#(began.earliest%"*T03:16:5*")#.ending': [resolved, resolved, resolved, resolved, resolved]
 
 # Those bounds also hold for partition 0 alone, although only the capture shows its outage.
-- run: timeline --partition 0 --since 03:14:10 busy/idle-partition-called-available.tar.zst
+- run: timeline --partition 0 --since 03:14:10 busy/idle-partition-in-an-outage.tar.zst
   exit: [0]
   says: ['OUTAGE from about 03:17 for at most 30 s']
 
 # Restate 1.7.12: N3 was removed. 19 s later the leader of partition 3, on N4, was frozen for 8 s.
 # N3 is in no nodeset of log 3, and has no replica.
-- run: timeline causes/stall-blamed-on-removed-node.tar.zst
+- run: timeline removals/leader-frozen-after-removal.tar.zst
   exit: [0]
   says: ['DATA AT RISK[^.]*\. The cluster also had an outage', 'no working leader\. The cause is unknown']
   json:
@@ -734,7 +734,7 @@
     'errors.#(rule=="partition-not-working").caused_by': null
 
 # The capture of that freeze. The wait for a leader does not repair the nodesets.
-- run: check causes/stall-blamed-on-removed-node.tar.zst/2027-01-01T14-30-48Z
+- run: check removals/leader-frozen-after-removal.tar.zst/2027-01-01T14-30-48Z
   exit: [1]
   says: ['Cause: Unknown']
   json:
@@ -744,7 +744,7 @@
 
 # The trim of 14:02:44 ended the risk from N4, and began another, because the snapshots were in two
 # places. Data was at risk without a break, from before the first capture until 14:06:33.
-- run: timeline causes/one-risk-follows-another.tar.zst
+- run: timeline removals/trim-with-two-destinations.tar.zst
   exit: [0]
   says:
     - 'DATA WAS AT RISK for at least 4 min'
@@ -754,7 +754,7 @@
 
 # Restate 1.7.12, with equal clocks. n2 (N2) stopped at 14:17:46 and was removed. The stand-in n3 ran
 # as N2 from 14:18:44 to 14:19:02. The only outage took 6 s from 14:18:17, and nothing crashed.
-- run: timeline causes/stand-in.tar.zst
+- run: timeline removals/stand-in.tar.zst
   exit: [0]
   never: [Incomplete]
   json:
@@ -770,28 +770,28 @@
     'incidents.0.began.latest': '2027-01-01T14:18:17.373Z'
 
 # The same, if the log of n1 ends inside its last message on a peer's shutdown. n1 did not stop there.
-- run: timeline causes/stand-in.tar.zst
+- run: timeline removals/stand-in.tar.zst
   edit: [{files: n1.log, replace: '(?s)(T14:19:02[^\n]*\n  Peer shutdown notification received\n).*', with: '${1}'}]
   exit: [0]
   json:
     'incidents.#.ending': [resolved]
 
 # The same without the log of the stand-in.
-- run: timeline causes/stand-in.tar.zst/n1.log causes/stand-in.tar.zst/n2.log
+- run: timeline removals/stand-in.tar.zst/n1.log removals/stand-in.tar.zst/n2.log
   exit: [0]
   json:
     'events.#(node=="N2")#.name': [n2, n2, N2, N2]
     'incidents.#.ending': [resolved]
 
 # The same without the log of the removed node.
-- run: timeline causes/stand-in.tar.zst/n1.log causes/stand-in.tar.zst/n3.log
+- run: timeline removals/stand-in.tar.zst/n1.log removals/stand-in.tar.zst/n3.log
   exit: [0]
   json:
     'events.#(kind=="clock-skew")': null
     'events.#(kind=="stopped")#.name': [N2, n1, n3]
 
 # The name of an earlier holder of an id selects that node.
-- run: timeline --node n2 causes/stand-in.tar.zst
+- run: timeline --node n2 removals/stand-in.tar.zst
   exit: [0]
   says: ['14:17:46 n2 \(N2\) shut down']
 
@@ -804,7 +804,7 @@
 
 # All three workers were killed at 19:50:26. Partitions 2 and 3 were back after 8 s. Partitions 0 and 1 had no usable
 # snapshot, and were down for 161 s. The dedicated log servers n2 and n5 kept running, but logged nothing after 19:50:32.
-- run: timeline dated/long-outage-beside-quiet-log-servers.tar.gz
+- run: timeline outages/long-outage-beside-quiet-log-servers.tar.gz
   exit: [0]
   json:
     'partitions.#(outages.#(from%"*T19:50:2*"))#.partition': [0, 1, 2, 3]
@@ -817,20 +817,20 @@
   never: ['at least 3 min']
 
 # The failure of partitions 0 and 1 did not cause the outage of the others.
-- run: timeline --partition 2,3 dated/long-outage-beside-quiet-log-servers.tar.gz
+- run: timeline --partition 2,3 outages/long-outage-beside-quiet-log-servers.tar.gz
   exit: [0]
   says: ['starting at 19:50:26\. [^.]*crashed']
   never: ['fail to start\.']
 
 # The process of n1 started 2.5 s after its stop, but could not join until a frozen disk thawed at 20:14:59.
-- run: timeline dated/started-is-not-back.tar.gz
+- run: timeline outages/start-on-a-frozen-disk.tar.gz
   exit: [0]
   says:
     - '20:13:35 n3 shut down on request, back after [2-4](\.5)? s'
     - '20:14:26 n1 shut down on request, back after 3[34] s'
 
 # N3 and N4 were removed once, at 19:47:19. Their segments were dropped, and some were restored at 19:52:02.
-- run: timeline dated/undo-is-no-second-removal.tar.gz
+- run: timeline removals/dropped-segments-restored.tar.gz
   exit: [0]
   json:
     'incidents.#.ending': [ongoing, ongoing, resolved, resolved]
@@ -839,72 +839,72 @@
 
 # The same, although no export shows the first error.
 - run: >-
-    timeline dated/undo-is-no-second-removal.tar.gz/shop-20270101T195202Z
-    dated/undo-is-no-second-removal.tar.gz/shop-20270101T195212Z
+    timeline removals/dropped-segments-restored.tar.gz/shop-20270101T195202Z
+    removals/dropped-segments-restored.tar.gz/shop-20270101T195212Z
   exit: [0]
   says: ['N3, removed earlier']
 
 # Two exports, renamed to lie a day apart. N4 was disabled and removed at 19:45:57, by several commands in a row.
-- run: timeline dated/removal-time-in-export.tar.gz
+- run: timeline removals/disabled-and-removed-at-once.tar.gz
   exit: [0]
   says: ['DATA AT RISK.* N4 was removed', 'began between 1 Jan 19:45:00 and 19:45:57']
 
 # Likewise. The removal at 20:18:15 was the last of three writes, and the error may have begun with an earlier one.
-- run: timeline dated/daily-exports-have-the-stamp.tar.gz
+- run: timeline removals/last-of-three-writes.tar.gz
   exit: [0]
   says: ['began between 1 Jan 06:00:00 and 20:18:15', 'the clock of the machine that made the change']
 
 # Nodes restarted after that removal, and replaced its modified_at.
-- run: timeline dated/stamp-of-a-later-restart.tar.gz
+- run: timeline removals/stamp-of-a-later-restart.tar.gz
   exit: [0]
   says: ['began between 1 Jan 06:00:00 and 20:(19|2\d)', '1 Jan 06:00:00 to \S+ N4 removed']
 
 # modified_at was edited by hand to lie before the first export, as from a slow clock.
-- run: timeline dated/stamp-before-the-first-export.tar.gz
+- run: timeline removals/stamp-before-the-first-export.tar.gz
   exit: [0]
   says: ['began between 1 Jan 06:00:00 and 2 Jan 06:00:00']
 
 # The second of three exports failed during an outage. That moment cannot be captured again.
-- run: timeline dated/export-failed-in-the-past.tar.gz
+- run: timeline outages/second-export-failed.tar.gz
   exit: [3]
   says: ['194705Z']
   never: ['NEW-CAPTURE', 'Check the output of']
 
 # Without the third export, the failure may last.
 - run: >-
-    timeline dated/export-failed-in-the-past.tar.gz/payments-20270101T194645Z
-    dated/export-failed-in-the-past.tar.gz/payments-20270101T194705Z
+    timeline outages/second-export-failed.tar.gz/payments-20270101T194645Z
+    outages/second-export-failed.tar.gz/payments-20270101T194705Z
   exit: [3]
   says: ['NEW-CAPTURE', 'Check the output of']
 
 # The bucket with the metadata was silent from 10:38:42 to 10:38:59, and n3 was killed at 10:38:44. Partitions 1-3
 # returned with the bucket, before n3 did. So the logged outage does not date the fault of the store.
-- run: timeline causes/silent-store/captures causes/silent-store/logs.tar.gz
+- run: timeline outages/silent-store/captures outages/silent-store/logs.tar.gz
   exit: [0]
   says:
     - 'crashed\. The metadata store did not respond\.'
     - '(?s)10:38:35 to 10:39:01 error: The metadata store.*error ended'
 
 # The same without the logs.
-- run: timeline causes/silent-store/captures
+- run: timeline outages/silent-store/captures
   exit: [0]
   says: ['OUTAGE.*: Partitions 1-3 are unavailable\. The metadata store did not respond\. began', n3]
 
 # n2, the Raft leader, was frozen at 10:14:55, and no partition acknowledged a write for 10 s. The leader of partition 0
 # logged only a failed append at 10:14:58, and the new segment at 10:15:05.
-- run: timeline causes/frozen-leader/logs.tar.gz
+- run: timeline outages/frozen-leader/logs.tar.gz
   exit: [0]
   says: ['All partitions were unavailable for up to 10 s']
 
 # n4 stopped at 10:30:26. Partition 0 acknowledged nothing for 5.3 s, until its leader found that the log had a new
 # segment. The next retry on the old segment was due at 10:30:35.
-- run: timeline dated/new-segment-ends-the-outage.tar.gz
+- run: timeline outages/new-segment-ends-the-outage.tar.gz
   exit: [0]
   says: ['partition 0 was unavailable for at least 4 s', '10:30:31 log 0 is writable', '2 outages of under 5 s']
 
 # N3 was removed too early, and then N2 was killed. No request succeeded for 36 s. check has two findings of one rule:
 # logs 0 and 2, and logs 1 and 3.
-- run: timeline omissions.tar.zst/half-of-an-outage
+- run: timeline exports-beside-captures.tar.zst/removed-then-killed
   exit: [0]
   json:
     'incidents.#.impact': [outage, data-at-risk]
@@ -912,12 +912,12 @@
   says: ['OUTAGE, ongoing: Logs 0-3 are not writable\. N2 was down', 'All partitions']
 
 # The logs were trimmed without a snapshot, N4 was drained, and N1 crashed. The second finding of trim-gap is the worse.
-- run: timeline omissions.tar.zst/no-replica
+- run: timeline exports-beside-captures.tar.zst/no-replica
   exit: [0]
   says: ['at risk: No node has a usable replica of partition 3\. Partitions 0-2 cannot be rebuilt']
 
 # The same with a capture from before the drain, in which each partition still has a usable replica. It is one risk.
-- run: timeline omissions.tar.zst/worsens
+- run: timeline exports-beside-captures.tar.zst/trimmed-then-drained
   exit: [0]
   json:
     'incidents.#.ending': [ongoing, ongoing]
@@ -929,56 +929,56 @@
 
 # N6 and N7 were removed too early between the two exports. The capture is newer than both, as the versions in its
 # tables show. Its metadata store had no quorum.
-- run: timeline omissions.tar.zst/undated/before omissions.tar.zst/undated/during omissions.tar.zst/silent-store/capture
+- run: timeline exports-beside-captures.tar.zst/undated/before exports-beside-captures.tar.zst/undated/during exports-beside-captures.tar.zst/silent-store/capture
   exit: [0]
   json:
     'incidents.#.impact': [outage, data-at-risk, data-at-risk]
     'incidents.0.ending': ongoing
 
-- run: timeline omissions.tar.zst/undated/before omissions.tar.zst/silent-store/capture
+- run: timeline exports-beside-captures.tar.zst/undated/before exports-beside-captures.tar.zst/silent-store/capture
   exit: [0]
   json:
     'incidents.0.ending': ongoing
   says: ['removed from the cluster', N6]
 
 # The same exports, named in the local time of Berlin.
-- run: timeline omissions.tar.zst/berlin omissions.tar.zst/silent-store/capture
+- run: timeline exports-beside-captures.tar.zst/berlin exports-beside-captures.tar.zst/silent-store/capture
   exit: [0]
   json:
     'incidents.#.impact': [outage, data-at-risk, data-at-risk]
     'incidents.0.ending': ongoing
 
 # The third export is from after the capture.
-- run: timeline omissions.tar.zst/undated omissions.tar.zst/silent-store/capture
+- run: timeline exports-beside-captures.tar.zst/undated exports-beside-captures.tar.zst/silent-store/capture
   exit: [0]
   json:
     'incidents.#(impact=="outage").ending': undecided
     'incidents.#(impact=="older-metadata")#': []
 
 # The capture was taken during a restart, some minutes after the export, and lacks the stored documents.
-- run: timeline omissions.tar.zst/restart/export omissions.tar.zst/restart/capture
+- run: timeline exports-beside-captures.tar.zst/restart/export exports-beside-captures.tar.zst/restart/capture
   exit: [0]
   never: ['(?i)went back|restore|older metadata']
 
 # The same export, under a name that dates it after the capture.
-- run: timeline omissions.tar.zst/restart/prod-20261231T120000Z omissions.tar.zst/restart/capture
+- run: timeline exports-beside-captures.tar.zst/restart/prod-20261231T120000Z exports-beside-captures.tar.zst/restart/capture
   exit: [0]
   says: ['went back']
 
 # The export of 10:16:20 UTC has the name that date gives it in Berlin. Nothing was restored, but the files cannot show that.
-- run: timeline omissions.tar.zst/local-name/mixed
+- run: timeline exports-beside-captures.tar.zst/local-name/mixed
   exit: [0]
   json:
     'captures.may_be_local': incident-2026-12-30_11-16-20
   says: ['as after a restore', 'If it is in local time']
 
 # The name without a zone is only minutes later.
-- run: timeline omissions.tar.zst/local-name/soon
+- run: timeline exports-beside-captures.tar.zst/local-name/soon
   exit: [0]
   says: ['as after a restore']
 
 # No name has a zone, so the order is right in any zone.
-- run: timeline omissions.tar.zst/local-name/restored
+- run: timeline exports-beside-captures.tar.zst/local-name/restored
   exit: [0]
   json:
     'incidents.#(impact=="older-metadata").ending': resolved
@@ -986,82 +986,82 @@
     'captures.may_be_copy': null
 
 # No time zone explains three days.
-- run: timeline omissions.tar.zst/local-name/days-later
+- run: timeline exports-beside-captures.tar.zst/local-name/days-later
   exit: [0]
   json:
     'incidents.#(impact=="older-metadata").ending': resolved
     'captures.may_be_local': null
 
 # A name in UTC without a Z keeps its time.
-- run: timeline omissions.tar.zst/local-name/plain
+- run: timeline exports-beside-captures.tar.zst/local-name/plain
   exit: [0]
   says: ['10:16:20']
   never: ['(?i)time zone|local time|went back|restore']
 
 # drill is a copy of the disk of prod, which ran beside it and was upgraded. prod was neither upgraded nor restored.
-- run: timeline omissions.tar.zst/copy
+- run: timeline exports-beside-captures.tar.zst/copy
   exit: [0]
   json:
     'captures.may_be_copy': [prod-20270104T045627Z, drill-20270104T045637Z]
   says: ['from a copy of the cluster']
 
 - run: >-
-    timeline omissions.tar.zst/copy/prod-20270104T045639Z omissions.tar.zst/copy/prod-20270104T045655Z
-    omissions.tar.zst/copy/prod-20270104T045704Z
+    timeline exports-beside-captures.tar.zst/copy/prod-20270104T045639Z exports-beside-captures.tar.zst/copy/prod-20270104T045655Z
+    exports-beside-captures.tar.zst/copy/prod-20270104T045704Z
   exit: [0]
   json:
     incidents: null
 
 # N1 was down at 23:34:50 for 6 s, and at 23:39:19 for 10 s. The cluster served in between.
-- run: timeline omissions.tar.zst/two-outages/first omissions.tar.zst/two-outages/second
+- run: timeline exports-beside-captures.tar.zst/two-outages/first exports-beside-captures.tar.zst/two-outages/second
   exit: [0]
   json:
     'incidents.#.ending': [ongoing, undecided]
     'errors.#(rule=="node-dead").seen_at.#': 2
 
 # An export from between the two shows the restart.
-- run: timeline omissions.tar.zst/two-outages
+- run: timeline exports-beside-captures.tar.zst/two-outages
   exit: [0]
   json:
     'incidents.#.ending': [ongoing, undecided]
 
 # The same export without a date.
-- run: timeline omissions.tar.zst/two-outages/first omissions.tar.zst/between omissions.tar.zst/two-outages/second
+- run: timeline exports-beside-captures.tar.zst/two-outages/first exports-beside-captures.tar.zst/between exports-beside-captures.tar.zst/two-outages/second
   exit: [0]
   json:
     'incidents.#.ending': [ongoing, undecided]
   never: ['at least']
 
 # Two captures of one outage, which lasted from 00:03:27 to 00:04:33.
-- run: timeline omissions.tar.zst/one-outage
+- run: timeline exports-beside-captures.tar.zst/one-outage
   exit: [0]
   json:
     'incidents.#.ending': [ongoing]
   says: ['OUTAGE, ongoing for at least 33 s']
 
 # N1 to N3 on 1.7.12 were replaced by N4 to N6 on 1.8.1.
-- run: timeline omissions.tar.zst/new-nodes
+- run: timeline exports-beside-captures.tar.zst/new-nodes
   exit: [0]
   says: ['joined with Restate 1\.8\.1 \(earlier nodes: 1\.7\.12\)']
 
-- run: diff omissions.tar.zst/new-nodes/prod-20270104T045758Z omissions.tar.zst/new-nodes/prod-20270104T050203Z
+- run: diff exports-beside-captures.tar.zst/new-nodes/prod-20270104T045758Z exports-beside-captures.tar.zst/new-nodes/prod-20270104T050203Z
   exit: [1]
   says: ['N4, N5, N6 joined with Restate 1\.8\.1']
 
 # A replacement within 1.8.1, but not in the zone of the old node.
-- run: diff omissions.tar.zst/same-release/before omissions.tar.zst/same-release/after
+- run: diff exports-beside-captures.tar.zst/same-release/before exports-beside-captures.tar.zst/same-release/after
   exit: [1]
   says: ['N4 joined with location eu\.a \(earlier nodes: eu\.a, eu\.b, eu\.c\)']
   never: ['joined with Restate']
 
 # The first two nodes warned of a missing spare log server until the third joined, 42 s after their start.
-- run: timeline --all calm/name-keeps-its-case.tar.zst
+- run: timeline --all routine/first-start-and-handover.tar.zst
   exit: [0]
   json:
     'events.#(kind=="no-spare-log-server")#': []
 
 # This cluster stayed at two nodes.
-- run: timeline causes/stand-in.tar.zst
+- run: timeline removals/stand-in.tar.zst
   exit: [0]
   says: ['14:17:15 logs 0-3 have no spare log server']
 

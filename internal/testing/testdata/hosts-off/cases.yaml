@@ -41,62 +41,62 @@
 
 # Restate 1.7.12. N1 is the only metadata server, and the log servers N2 and N3 are lost. A new node does
 # not end this outage, and an empty start can lose acknowledged writes.
-- run: check lost-hosts-send-the-user-in-a-circle/hosts-off.tar.gz
+- run: check two-log-servers-lost/hosts-off.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#.action': [probe-nodes, start-if-exited, check-again, no-known-repair]
   says: ['do not set their storage state to provisioning', 'are unresponsive']
   never: ['N\d (is|are) down', 'OLD DISKS']
-- run: removable N2,N3 lost-hosts-send-the-user-in-a-circle/hosts-off.tar.gz
+- run: removable N2,N3 two-log-servers-lost/hosts-off.tar.gz
   exit: [1]
   says: ['do not set their storage state to provisioning']
   never: ['add a new node, and get the steps']
-- run: check lost-hosts-send-the-user-in-a-circle/processes-killed.tar.gz
+- run: check two-log-servers-lost/processes-killed.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#.action': [start-any-node, check-again, no-known-repair]
   says: ['do not set their storage state to provisioning', 'NO FULL REPAIR KNOWN WITHOUT OLD DISKS']
 
 # Two of three nodes are lost, so N1 has no metadata quorum, whether they are off or cut off.
-- run: check hosts-off-lose-the-provision-ban/hosts-off.tar.gz
+- run: check two-of-three-lost/hosts-off.tar.gz
   exit: [1]
   says: ['Do not run `restatectl provision`', 'Keep all disks', 'Query N2 and N3', 'network partition']
   never: ['N\d (is|are) down']
-- run: check hosts-off-lose-the-provision-ban/processes-killed.tar.gz
+- run: check two-of-three-lost/processes-killed.tar.gz
   exit: [1]
   says: ['Do not run `restatectl provision`']
 
 # N1 is drained, and its removal needs a restart of each worker. N4 restarted without harm, and all 572
 # writes remained. N2 has the only active replica of some partitions.
-- run: whatif --without N4 drained-host-forbids-every-restart/hosts-off.tar.gz
+- run: whatif --without N4 drained-node-is-lost/hosts-off.tar.gz
   exit: [0]
   says: ['\AYES']
-- run: whatif --without N4 drained-host-forbids-every-restart/processes-killed.tar.gz
+- run: whatif --without N4 drained-node-is-lost/processes-killed.tar.gz
   exit: [0]
   says: ['\AYES']
-- run: whatif --without N2 drained-host-forbids-every-restart/hosts-off.tar.gz
+- run: whatif --without N2 drained-node-is-lost/hosts-off.tar.gz
   exit: [1]
   says: ['\ANO']
-- run: removable N1 drained-host-forbids-every-restart/hosts-off.tar.gz
+- run: removable N1 drained-node-is-lost/hosts-off.tar.gz
   exit: [1]
   says: ['\ANO']
 
 # These two ran on loopback with one copy of each record, and N2 was stopped. While it stayed down, both
 # `config set --log-replication 2` and `logs reconfigure` stopped 3 of 4 partitions until it was back.
-- run: check --steps seal-follows-an-unchecked-start/dead.tar.gz
+- run: check --steps only-copy-stopped/dead.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#.action': [start-nodes, raise-replication, replace-lost-node]
     'captures.0.plan.#(action=="raise-replication").checks': [starts-succeeded]
   says: ['(?s)Check that N2 is up.*config set', 'log-single-copy']
   never: ['OUTAGE']
-- run: check seal-follows-an-unchecked-start/drained.tar.gz
+- run: check only-copy-stopped/drained.tar.gz
   exit: [0]
   json:
     'captures.0.plan.#(stage=="repair")#.action': [start-nodes, check-again, no-known-repair]
   says: ['cannot be sealed', 'old disk of N2 is gone']
   never: ['OUTAGE', 'logs reconfigure', 'Finish removing']
-- run: removable N2 seal-follows-an-unchecked-start/drained.tar.gz
+- run: removable N2 only-copy-stopped/drained.tar.gz
   exit: [1]
   says: ['old disk of N2 is gone']
   never: ['logs reconfigure', 'config set']

@@ -1,27 +1,27 @@
 # Restate 1.7.12, with N3 of three nodes killed. After a change to one copy, two of four partitions were down until
 # N3 returned. With one of four nodes killed, Restate 1.8.1 served every request after a change to three copies.
-- run: whatif --replication 1 one-copy-beside-a-dead-node/down.tar.gz
+- run: whatif --replication 1 one-node-killed/down.tar.gz
   exit: [1]
   never: ['config\s+set\s+--log-replication']
-- run: whatif --replication 3 one-copy-beside-a-dead-node/four.tar.gz
+- run: whatif --replication 3 one-node-killed/four.tar.gz
   exit: [0]
   says: ['config\s+set\s+--log-replication']
 
 # Three healthy nodes with two copies, on Restate 1.7.12.
-- run: whatif --replication 1 one-copy-is-called-survivable/capture.tar.gz
+- run: whatif --replication 1 three-nodes-two-copies/capture.tar.gz
   exit: [0, 1]
   says: ['(?i)(one|single|only)\s+copy|(records|writes|data)\s+(are|is|would\s+be|can\s+be|may\s+be)\s+lost|loses?\s+(acknowledged|records|data)']
-- run: whatif --replication 3 one-copy-is-called-survivable/capture.tar.gz
+- run: whatif --replication 3 three-nodes-two-copies/capture.tar.gz
   exit: [0]
   says: ['config\s+set\s+--log-replication']
   never: ['(?i)(one|single|only)\s+copy|(records|writes|data)\s+(are|is|would\s+be|can\s+be|may\s+be)\s+lost|loses?\s+(acknowledged|records|data)']
 
 # N1 provisioned this cluster with the defaults of Restate 1.8.1, and lost its disk. Started empty with the same
 # settings, it provisioned a second cluster, and 136 of 137 requests failed.
-- run: removable N1 empty-start-makes-a-second-cluster/capture.tar.gz
+- run: removable N1 provisioning-node-lost-its-disk/capture.tar.gz
   exit: [1]
   says: ['auto-\s*provision', 'metadata-\s*client\.addresses']
-- run: removable N1 empty-start-makes-a-second-cluster/capture.tar.gz
+- run: removable N1 provisioning-node-lost-its-disk/capture.tar.gz
   exit: [1]
   says: ['(?s)logs\s+reconfigure.*storage-state\s+provisioning']
 
@@ -37,57 +37,57 @@
 
 # Migration mode leaves a dedicated log server without any role (Restate 1.8.1). In one-left, that is N4, and no
 # write was acknowledged once N3 had stopped. In two-left, it is N3 and N4, and no write was acknowledged.
-- run: whatif --without 3 node-without-roles-counts-as-log-server/one-left.tar.gz
+- run: whatif --without 3 log-server-left-without-roles/one-left.tar.gz
   exit: [1]
   never: ['(?m)^YES']
-- run: whatif --without 3 node-without-roles-counts-as-log-server/one-left-export.tar.gz
+- run: whatif --without 3 log-server-left-without-roles/one-left-export.tar.gz
   exit: [1]
   never: ['(?m)^YES']
-- run: check node-without-roles-counts-as-log-server/two-left-export.tar.gz
+- run: check log-server-left-without-roles/two-left-export.tar.gz
   exit: [1]
   says: ['(?i)not\s+writable|no\s+log\s+is\s+writable']
-- run: check node-without-roles-counts-as-log-server/two-left.tar.gz
+- run: check log-server-left-without-roles/two-left.tar.gz
   exit: [1]
   says: ['(?i)not\s+writable|no\s+log\s+is\s+writable']
   never: ['2\s+of\s+2\s+writable']
-- run: check node-without-roles-counts-as-log-server/one-left-export.tar.gz
+- run: check log-server-left-without-roles/one-left-export.tar.gz
   exit: [0]
   says: ['N4']
   never: ['OUTAGE']
-- run: whatif --without 3 node-without-roles-counts-as-log-server/before-export.tar.gz
+- run: whatif --without 3 log-server-left-without-roles/before-export.tar.gz
   exit: [0]
   says: ['(?m)^YES']
-- run: diff node-without-roles-counts-as-log-server/before-export.tar.gz node-without-roles-counts-as-log-server/one-left-export.tar.gz
+- run: diff log-server-left-without-roles/before-export.tar.gz log-server-left-without-roles/one-left-export.tar.gz
   exit: [0, 1]
   says: ['log-server → none']
 
 # Restate 1.8.1 with dedicated roles. In "migrating", all nodes run in migration mode. In "new", only the admin node
 # of a new cluster has started. In no-log-server, the only log server runs without its role, and requests hung.
-- run: check migration-mode-guessed-from-two-roles/migrating-export.tar.gz
+- run: check dedicated-roles-missing/migrating-export.tar.gz
   exit: [1]
   says: ['(?i)migration|being\s+migrated']
   never: ['(?i)Add\s+the\s+role']
-- run: check migration-mode-guessed-from-two-roles/migrating.tar.gz
+- run: check dedicated-roles-missing/migrating.tar.gz
   exit: [1]
   says: ['(?i)migration|being\s+migrated']
   never: ['(?i)Add\s+the\s+role']
-- run: check migration-mode-guessed-from-two-roles/new-export.tar.gz
+- run: check dedicated-roles-missing/new-export.tar.gz
   exit: [1]
   says: ['(?i)log.server']
   never: ['(?i)nodes\s+run\s+(in|with)[^.]{0,30}migration|is\s+being\s+migrated']
-- run: check migration-mode-guessed-from-two-roles/no-log-server.tar.gz
+- run: check dedicated-roles-missing/no-log-server.tar.gz
   exit: [1]
   says: ['OUTAGE']
   never: ['2\s+of\s+2\s+writable']
-- run: check migration-mode-guessed-from-two-roles/no-log-server.tar.gz
+- run: check dedicated-roles-missing/no-log-server.tar.gz
   exit: [1]
   says: ['(?i)log.server\s+role']
   never: ['(?i)nodes\s+run\s+(in|with)[^.]{0,30}migration|is\s+being\s+migrated']
-- run: check migration-mode-guessed-from-two-roles/no-log-server.tar.gz
+- run: check dedicated-roles-missing/no-log-server.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [add-log-server-role, check-again]
-- run: check migration-mode-guessed-from-two-roles/migrating.tar.gz
+- run: check dedicated-roles-missing/migrating.tar.gz
   exit: [1]
   never: ['2 of 2 writable']
   json:
@@ -95,38 +95,38 @@
 
 # The metadata servers N1 to N3 are replaced one at a time (Restate 1.8.1). N4 lists only those three, and did not
 # join after a restart once the last was removed.
-- run: removable N3 first-removal-ends-the-address-guard/last-drained.tar.gz
+- run: removable N3 metadata-servers-replaced-in-turn/last-drained.tar.gz
   exit: [1]
   says: ['metadata-client\.addresses|metadata-address', 'N4']
   never: ['nothing\s+depends\s+on\s+N3']
-- run: removable N2 N3 first-removal-ends-the-address-guard/one-replaced.tar.gz
+- run: removable N2 N3 metadata-servers-replaced-in-turn/one-replaced.tar.gz
   exit: [1]
   says: ['metadata-client\.addresses|metadata-address']
-- run: check first-removal-ends-the-address-guard/two-replaced.tar.gz
+- run: check metadata-servers-replaced-in-turn/two-replaced.tar.gz
   exit: [0, 1]
   says: ['metadata-client\.addresses|metadata-address']
-- run: removable N1 N2 N3 first-removal-ends-the-address-guard/start.tar.gz
+- run: removable N1 N2 N3 metadata-servers-replaced-in-turn/start.tar.gz
   exit: [1]
   says: ['metadata-client\.addresses|metadata-address']
-- run: removable N2 first-removal-ends-the-address-guard/one-replaced.tar.gz
+- run: removable N2 metadata-servers-replaced-in-turn/one-replaced.tar.gz
   exit: [1]
   never: ['could\s+not\s+rejoin']
-- run: check first-removal-ends-the-address-guard/corrected.tar.gz
+- run: check metadata-servers-replaced-in-turn/corrected.tar.gz
   exit: [0]
   never: ['metadata-client\.addresses|metadata-address']
 
 # N8 has replaced N1 as the metadata server (Restate 1.8.1). The other nodes list only N1: in "exact" by its advertised
 # address, and in "named" by a DNS name. After the removal, a restarted worker did not join.
-- run: removable N1 unknown-addresses-get-a-plain-yes/named.tar.gz
+- run: removable N1 nodes-list-a-replaced-metadata-server/named.tar.gz
   exit: [0, 1, 3]
   says: ['metadata-\s*client\.\s*addresses']
-- run: removable N1 unknown-addresses-get-a-plain-yes/export.tar.gz
+- run: removable N1 nodes-list-a-replaced-metadata-server/export.tar.gz
   exit: [0, 1, 3]
   says: ['metadata-\s*client\.\s*addresses']
-- run: removable N1 unknown-addresses-get-a-plain-yes/exact.tar.gz
+- run: removable N1 nodes-list-a-replaced-metadata-server/exact.tar.gz
   exit: [1]
   says: ['metadata-\s*client\.\s*addresses']
-- run: removable N6 unknown-addresses-get-a-plain-yes/worker.tar.gz
+- run: removable N6 nodes-list-a-replaced-metadata-server/worker.tar.gz
   exit: [0]
   says: ['YES']
   never: ['metadata-\s*client\.\s*addresses']
@@ -170,3 +170,78 @@
   exit: [1]
   says: ['cannot be dropped while another cluster answers']
   never: ['if-the-trim-is-stuck']
+
+# n4 lists only n1, which is down. After a restart, n4 did not rejoin until n1 was back.
+- run: whatif --without n4 only-metadata-address-is-down/capture.tar.gz
+  exit: [1]
+  json:
+    answer: 'no'
+    obstacle: cannot-restart
+  says: ['(?i)rejoin|metadata-address-single|metadata-client']
+
+- run: whatif --without n1 only-metadata-address-is-down/capture.tar.gz
+  exit: [0]
+  json:
+    answer: 'yes'
+
+# Two documents of a healthy cluster whose only workers are N5 and N6. On the full capture, the answers are no and yes.
+- run: whatif --all --without N5,N6 two-workers.tar.gz
+  exit: [1]
+  json: {answer: 'no', loss.partitions: [0, 1, 2, 3]}
+  says: [no node with the worker role]
+- run: whatif --without N5 two-workers.tar.gz
+  exit: [0]
+  says: ['Not checked: whether other nodes can take over the partitions']
+
+# The same, edited so that N1 is the only ingress.
+- run: whatif --without N1 two-workers.tar.gz
+  edit: &one-ingress
+    - {files: nodes_config.json, replace: '("name": "n[56]",\s*"roles": )\[[^\]]*\]', with: '$1["worker"]'}
+  exit: [1]
+  json: {answer: 'no', loss.partitions: [0, 1, 2, 3]}
+- run: upgrade --to 1.8.2 two-workers.tar.gz
+  edit: *one-ingress
+  exit: [0, 1]
+  says: ['Restarting N1 stops all partitions|While N1 restarts, partitions 0-3 are unavailable']
+
+# N2 and the dead N3 were the only admin nodes. Without N2, no partition came back after a restart of the worker.
+- run: removable N2 last-running-admin.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.blockers.#.kind': [last-of-role]
+    nodes.0.steps.0.action: start-nodes
+- run: removable N3 last-running-admin.tar.gz
+  exit: [0]
+
+# N4 had no metadata server, and listed only N1. Once N1 was removed, N4 did not survive a restart.
+- run: removable N1 only-address.tar.gz
+  exit: [1]
+  says: ['1\. Add the addresses of N2 and N3 to metadata-client\.addresses of N4']
+- run: removable N1 only-address-drained.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.blockers.#.kind': [metadata-address]
+    nodes.0.blockers.0.nodes: [N4]
+- run: check only-address-drained.tar.gz
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="metadata-address-single").severity': warning}
+
+# With the address of N2 instead, nothing depends on N1.
+- run: removable N1 only-address-drained.tar.gz
+  edit: [{files: sql-config.json, replace: '(\[\\"http://10\.0\.0\.)1', with: '${1}2'}]
+  exit: [0]
+
+# N4 after that restart. Further restarts did not help, and the address of N2 did.
+- run: check unjoined.tar.gz
+  exit: [3]
+  json: {captures.0.plan.1.action: fix-metadata-addresses}
+  says: ['metadata-client\.addresses of N4']
+- run: check unjoined-with-log.tar.gz
+  exit: [3]
+  json: {captures.0.plan.1.action: fix-metadata-addresses}
+
+# N2, N3 and N4 were restarted with a metadata address at which nothing listened. N2 and N4 had been
+# killed, and N3 shut down. N3 and N4 had the admin role.
+- run: check three-unjoined.tar.gz
+  exit: [3]
+  says: ['its metadata-client\.addresses', 'their metadata-client\.addresses']

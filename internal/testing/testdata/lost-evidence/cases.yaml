@@ -20,53 +20,53 @@
 
 # `restatectl status` timed out. It would have shown that N3 does not vote, so that restarting N1
 # ends the metadata quorum.
-- run: check 1-status-timed-out.tar.gz
+- run: check status-timed-out.tar.gz
   exit: [0]
   says:
     - '(?i)(fault tolerance|loss of other nodes) is unknown: `restatectl status` failed'
     - 'Run: restatectl status'
     - 'no answer within 10 seconds'
   never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
-- run: whatif --all --without N1 1-status-timed-out.tar.gz
+- run: whatif --all --without N1 status-timed-out.tar.gz
   exit: [3]
   says: ['UNKNOWN: stopping N1', 'Run: restatectl status']
   never: ['OUTAGE([:,.]| as seen by)']
 
 # The query of loglet_workers timed out. It would have shown that data is at risk.
-- run: check 2a-loglet_workers-timed-out.tar.gz
+- run: check loglet_workers-timed-out.tar.gz
   exit: [3]
   says: ['data unknown', 'Run: restatectl sql ''SELECT \* FROM loglet_workers''']
   never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)', 'no loss detected']
-- run: upgrade --to 1.8.1 2a-loglet_workers-timed-out.tar.gz
+- run: upgrade --to 1.8.1 loglet_workers-timed-out.tar.gz
   exit: [3]
   says: ['loglet_workers']
 
 # A proven no-go outranks what is unknown.
-- run: removable N1 2a-loglet_workers-timed-out.tar.gz
+- run: removable N1 loglet_workers-timed-out.tar.gz
   exit: [1]
   says: ['blocked', 'the query for log server status failed']
-- run: whatif --all --without N1,N2,N3 2a-loglet_workers-timed-out.tar.gz
+- run: whatif --all --without N1,N2,N3 loglet_workers-timed-out.tar.gz
   exit: [1]
   says: ['OUTAGE([:,.]| as seen by)']
 
 # The missing rows of N4 would have shown an outage.
-- run: check 2b-loglet_workers-lacks-one-node.tar.gz
+- run: check loglet_workers-lacks-one-node.tar.gz
   exit: [3]
   says: ['(?m)^UNKNOWN', 'N4 did not respond to the query for log server status']
   never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
 
 # All logs were writable.
-- run: check 2c-loglet_workers-false-outage.tar.gz
+- run: check loglet_workers-incomplete-while-writable.tar.gz
   exit: [1, 3]
   never: ['OUTAGE([:,.]| as seen by)']
 
 # The query of partition_state timed out. It would have shown an outage.
-- run: check 4a-partition_state-timed-out.tar.gz
+- run: check partition_state-timed-out.tar.gz
   exit: [1, 3]
   says: ['(?m)^UNKNOWN', 'Run: restatectl sql ''SELECT \* FROM partition_state''']
 
 # All partitions were available.
-- run: check 4b-partition_state-false-outage.tar.gz
+- run: check partition_state-incomplete-while-available.tar.gz
   exit: [1, 3]
   never: ['OUTAGE([:,.]| as seen by)']
 
@@ -77,7 +77,7 @@
   never: ['DATA AT RISK', 'trim-gap']
 
 # An overloaded observer considered two nodes dead for a moment. All reads got a response.
-- run: check working-link-called-broken/capture.tar.gz
+- run: check overloaded-observer/capture.tar.gz
   exit: [1]
   says: ['version-skew']
   never: ['node-unreachable', 'DEGRADED']
@@ -130,3 +130,34 @@
     nodes.0.steps.0.action: capture-on-node
 - run: whatif --without N1,N2 node-takes-no-new-connections.tar.gz
   exit: [1]
+
+# All nodes have the same settings, but the query lost some rows of N2 and N3. The follower of
+# partition 0 has just moved to N2, which has not started it yet. The cluster served every write.
+- run: check partial-settings/capture.tar.gz
+  exit: [3]
+  json:
+    captures.0.health.service: available
+    captures.0.health.fault_tolerance: pending
+    'captures.0.findings.#(rule=="settings-differ")': null
+- run: check --all partial-settings/capture.tar.gz
+  exit: [3]
+  says: ['without an interval on N1\n']
+
+# The rows that did arrive are still compared.
+- run: check partial-settings/capture.tar.gz
+  edit: [{files: sql-config.json, replace: '("N2:1","key":"worker.snapshots.aws-endpoint-url","value":")[^"]*', with: '${1}http://other'}]
+  exit: [3]
+  json: {'captures.0.findings.#(rule=="settings-differ").severity': warning}
+
+# If N1 had its scheduler disabled, the lost rows could show the same for the other leaders.
+- run: check partial-settings/capture.tar.gz
+  edit: [{files: sql-config.json, replace: '("N1:2","key":"worker.)snapshots.aws-allow-http', with: '${1}disable-scheduler'}]
+  exit: [1, 3]
+  json: {'captures.0.health.partitions.unknown.#(==2)': 2}
+
+# N4 lacks the log-server role, and some requests failed. Without a drain, its partitions never moved.
+- run: removable N4 worker-without-log-server-role.tar.gz
+  exit: [1, 3]
+  json:
+    nodes.0.steps.2.action: drain-worker
+    nodes.0.steps.3.action: await-partitions-moved

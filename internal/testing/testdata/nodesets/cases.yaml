@@ -241,3 +241,26 @@
   says: ['(?s)export RESTATECTL_ADDRESS=http://pay-0:5122,http://pay-1:5122,http://pay-2:5122\n.*logs reconfigure',
          '--single-address http://pay-0:5122']
   never: ['--address http']
+
+# No node is drained or restarted while the cluster has damage that its removal does not repair.
+- run: removable N2 local-log-moved.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#.action': [preserve-partition-stores, recheck-removable, no-known-repair]
+- run: removable N1 ../params-not-json
+  exit: [3]
+  json:
+    'nodes.0.steps.#.action': [save-cached-metadata, repair-stored-document]
+- run: removable N1 ../absent-members/single-copy.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: start-removed-node
+  never: [draining, read-only]
+
+# A second worker joined a node with local logs. Edited: the epoch metadata of partition 2 is empty.
+# That document might forbid the other steps, so it is fetched first.
+- run: check local-log-moved.tar.gz
+  edit: [{files: pp_epoch_2.json, replace: '(?s).+', with: ''}]
+  exit: [3]
+  json:
+    captures.0.plan.0.action: repeat-request

@@ -19,7 +19,7 @@
 
 # Captured with kubectl exec. The pod has no restate-lint, and its address resolves only in
 # Kubernetes.
-- run: removable N4 capture-again.tar.gz
+- run: removable N4 captured-with-kubectl-exec.tar.gz
   exit: [1]
   says: ['--trim-log', 'restate-lint removable N4 NEW-CAPTURE']
   never: ['restate-lint capture --address']
@@ -31,7 +31,7 @@
   says: ['nodeset-removed-node', 'force-node-id', 'which disk had which id']
 
 # N3 is in a crash loop and has missed records, and N2 was removed.
-- run: check crash-loop-must-not-start.tar.gz
+- run: check crash-loop-beside-removed-node.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -39,7 +39,7 @@
   says: ['nodeset-removed-node', 'Do not start']
 
 # Removed nodes are back on their old volumes, and run.
-- run: check asks-whether-running-nodes-have-disks.tar.gz
+- run: check ../returned-ids/sequencers-back-at-generation-1.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -47,15 +47,16 @@
   says: ['whether N2 and N3 run on their original disks']
   never: ['still exist']
 
-# The check is about N1 and N3, and precedes the first step of either branch.
-- run: check precondition-follows-the-start.tar.gz
+# The removed N2 is a member of an open segment. The check is about N1 and N3, and precedes the
+# first step of either branch.
+- run: check removed-member-of-open-segment.tar.gz
   exit: [1]
   says: ['(?s)N1 and N3 are up.*restatectl status.*EITHER.*force-node-id']
   never: ['(?s)EITHER.*restatectl status']
 
 # N3 lost its disk, and was disabled. The trim warns against removing a log server, so it comes
 # first.
-- run: check remove-then-do-not-remove.tar.gz
+- run: check disabled-after-lost-disk.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -67,3 +68,52 @@
   exit: [1]
   json:
     'captures.0.plan.#(branch=="disk-kept")#.action': [identify-volume, keep-stopped, remove-metadata-member, release-node-name, start-removed-node]
+
+# The second container runs the CLI from the server's image.
+- run: check --fail-on warning second-container-runs-cli/compose.yaml
+  exit: [0]
+
+# RESTATE_BASE_DIR lies on an emptyDir, as in restatedev/restate-operator #193.
+- run: check --fail-on warning operator-data-on-emptydir/cluster.yaml
+  exit: [1]
+  json: {'captures.0.findings.#(rule=="data-not-kept").severity': warning}
+
+# The secret volume has only a signing key. The three servers of apart.yaml know nothing of each other.
+- run: check manifests/apart.yaml
+  exit: [1]
+  json:
+    'captures.0.findings.#(severity=="error")#.rule': [node-finds-no-cluster, settings-differ]
+- run: removable manifests/unchanged.yaml manifests/capture.tar.gz
+  exit: [0]
+
+# With envFrom, a secret may have the addresses of the other servers, or may not.
+- run: check manifests/from-secret.yaml
+  exit: [0]
+  json:
+    captures.0.verdict.severity: note
+    'captures.0.unchecked.#(rule=="node-finds-no-cluster").rule': node-finds-no-cluster
+    'captures.0.unchecked.#(rule=="settings-differ").rule': settings-differ
+  says: [PARTLY CHECKED, may come from a secret]
+- run: check --require-complete manifests/from-secret.yaml
+  exit: [3]
+- run: check --require-complete manifests/unchanged.yaml
+  exit: [0]
+
+# kustomize renamed the service, but not the variable from which the advertised address is built.
+- run: check manifests/prefixed.yaml
+  exit: [1]
+  says: [eu-restate-0.restate-cluster]
+
+# With 3 replicas and an autoscaler that allows 2, kube-controller-manager 1.34.3 deleted restate-2.
+- run: removable manifests/scaled.yaml manifests/capture.tar.gz
+  exit: [3]
+  says: [autoscaler]
+
+# Written by hand. The advertised address uses POD_NAME and POD_NAMESPACE, which is declared after it.
+- run: check variable-declared-late.yaml
+  exit: [1]
+  says: ['declare POD_NAMESPACE before']
+
+- run: check --fail-on warning variables-in-order.yaml
+  exit: [0]
+  never: ['POD_NAMESPACE']

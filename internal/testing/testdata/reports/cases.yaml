@@ -66,7 +66,7 @@
   never: ['missing or unreadable', 'has no rows']
 
 # A gate begins with its answer, and a yes states its scope.
-- run: whatif --without N1 ../restarts/gate-ready/capture.tar.gz
+- run: whatif --without N1 ../restarts/all-nodes-ready/capture.tar.gz
   exit: [0]
   says: ['\AYES: ', 'keep N2 and N3 running']
   never: ['DEGRADED']
@@ -117,7 +117,7 @@
   never: [hunter2]
 
 # Each worker has a snapshot destination of its own. The file that shows this has no lines to point to.
-- run: check ../repairs/trim-before-shared-destination.tar.gz
+- run: check ../repositories/destination-per-worker.tar.gz
   exit: [1]
   says: ['s3://\S+ on N1; s3://\S+ on N2; s3://\S+ on N3']
   never: ['at restatectl/sql-config']
@@ -132,11 +132,11 @@
   says: ['\A[^\n]*restate-1 \(N2\)']
 
 # N2 was killed and started on an empty volume. Then N3, whose name is n2, was killed.
-- run: check outage-hides-lost-disk.tar.gz
+- run: check lost-disk-and-outage.tar.gz
   exit: [1]
   says: ['N3 is down\. N2 has lost its log data\.', 'at risk the copies on N2 are missing', 'Start n2 \(N3\)']
   never: ['(?s)--nodes N3 --storage-state provisioning.*--nodes N2 --storage-state read-write', inferred, no-snapshot-interval]
-- run: check --all outage-hides-lost-disk.tar.gz
+- run: check --all lost-disk-and-outage.tar.gz
   exit: [1]
   says: [inferred, no-snapshot-interval]
 
@@ -190,12 +190,12 @@
   says: ['1 ERROR: nodesets reference N3']
 
 # The capture was taken through port 22000. Without that address, the recheck gave an all-clear for a development server.
-- run: check recheck-forgets-the-address.tar.gz
+- run: check captured-through-another-port.tar.gz
   exit: [1]
   says: ['same way as before', 'as before \(through \S+:22000']
 
 # The same with the default address, as in a pod. No pipeline for that is right on the operator's machine.
-- run: check recheck-forgets-the-address.tar.gz
+- run: check captured-through-another-port.tar.gz
   edit: [{files: capture.json, replace: '"address": *"[^"]*"', with: '"address": "http://localhost:5122/"'}]
   exit: [1]
   says: ['same way as before \(through http://localhost:5122/']
@@ -203,7 +203,7 @@
     'captures.0.plan.#(action=="check-again").command': restate-lint check NEW-CAPTURE
 
 # Partition 0 is frozen on N1, which does not run.
-- run: check repairing-step-belongs-to-no-finding.tar.gz
+- run: check frozen-on-a-stopped-node.tar.gz
   exit: [1]
   json:
     'captures.0.plan.1.action': unfreeze-placement
@@ -211,7 +211,7 @@
     'captures.0.findings.#(rule=="policy-frozen").steps.#(==2)': 2
 
 # The node is called restate-2, and a step begins with its name.
-- run: check node-name-gets-a-capital.tar.gz
+- run: check named-node-is-down.tar.gz
   exit: [1]
   says: ['\d\. restate-2']
   never: [Restate-2]
@@ -228,14 +228,14 @@
     'captures.0.problems.1.remains': [{branch: disk-kept, reason: next-report}]
 
 # The trim fails only because N3 was removed.
-- run: check ../recovery/log-moved-during-capture.tar.gz
+- run: check ../capturing/log-moved-during-capture.tar.gz
   exit: [1]
   json:
     'captures.0.findings.#(rule=="log-trim-blocked").caused_by': [nodeset-removed-node@node/N3]
     'captures.0.problems.0.letter': null
 
 # A go lifts each restriction that it imposes.
-- run: upgrade --to 1.8.1 ../upgrades/fix-and-pause/capture.tar.gz
+- run: upgrade --to 1.8.1 ../upgrades/healthy-1.7.12/capture.tar.gz
   exit: [0]
   says: ['(?s)Until all nodes run 1\.8\.1 and the migration .*Do not edit state.*using scopes.*\nSteps\n.*Restart N.*until the answer is DONE']
 
@@ -245,13 +245,13 @@
   says: ['(?s)\ADONE.*Afterwards.*Search the server logs']
 
 # One full capture answers all that two documents leave open.
-- run: upgrade --to 1.8.1 ../upgrades/fix-and-pause/documents
+- run: upgrade --to 1.8.1 ../upgrades/healthy-1.7.12/documents
   exit: [0]
   says: ['(?s)whether all nodes are up.*Run this on a node']
   never: ['missing: sql']
 
 # Written by hand: the open segment has one of its three members left. What is known comes first.
-- run: check finding-before-doubt
+- run: check open-segment-with-one-of-three-members
   exit: [1]
   says: ['(?s)1 ERROR: nodesets reference N2.*The capture does not show.*Do not start']
 

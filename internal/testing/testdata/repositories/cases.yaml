@@ -8,19 +8,19 @@
   says: ['--trim-log --request-timeout 3600000']
 
 # The files of all three workers had the destination, but only N1 had restarted. The trim broke six followers.
-- run: check edited-file-hides-the-restart.tar.gz
+- run: check files-edited-one-worker-restarted.tar.gz
   exit: [1]
   json:
     captures.0.plan.0.action: trim-logs
     captures.0.plan.0.checks: [repository-in-use]
   says: ['makes an exception', 'wait until the node is alive']
-- run: whatif --without N2 edited-file-hides-the-restart.tar.gz
+- run: whatif --without N2 files-edited-one-worker-restarted.tar.gz
   exit: [1]
   says: ['\nIf `check` asks for this node''s restart', 'restart without this gate']
 
 # N3 came back on a new volume, and there is no repository. Before its return, each restart of a survivor
 # stopped all partitions and the metadata store for about 40 s.
-- run: check lost-volume-costs-two-outages.tar.gz
+- run: check lost-volume-without-repository.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(branch=="disk-lost")#.action': [move-log-writes, inspect-volume, remove-metadata-member, move-data-aside,
@@ -37,7 +37,7 @@
   says: ['worker\.snapshots\.destination', 'Do not set a snapshot interval yet', 'Only now, set its']
 
 # With the prefix of another cluster, Restate trimmed both logs although this cluster had no snapshot.
-- run: check first-destination-must-be-unused.tar.gz
+- run: check before-the-first-destination.tar.gz
   exit: [1]
   says: ['prefix that no other cluster uses or has used']
 
@@ -47,7 +47,7 @@
   says: ['idle partition needs client requests']
 
 # Only the running servers have a valid partition table, and the plan can only ask Restate's developers.
-- run: check restart-after-asking-the-developers.tar.gz
+- run: check invalid-partition-table-in-store.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document]
@@ -69,3 +69,158 @@
   exit: [1]
   says: ['OUTAGE', 'snapshots\.destination']
   never: ['DATA LOST', 'may exist']
+
+# A mistyped prefix was later corrected in the file only, and 3 of 4 partitions could not be rebuilt.
+- run: check before-a-mistyped-prefix/capture.tar.gz
+  exit: [1]
+  says: ['After any correction, restart that worker']
+
+# One worker runs with a mistyped prefix, although its file has been corrected.
+- run: check prefix-corrected-in-file/capture.tar.gz
+  exit: [1]
+  says: ['(?s)while a worker was running.*do not trim yet.*--trim-log']
+
+# After a round of restarts that set the destination, only N2 has a mistyped prefix.
+- run: check one-mistyped-prefix/capture.tar.gz
+  exit: [1]
+  says: ['no-snapshot-repository', '(?s)--without N2.*--trim-log']
+  never: ['Restart N1']
+
+# A leader still writes to a mistyped prefix, so new snapshots do not reach the repository.
+- run: check leader-writes-elsewhere/capture.tar.gz
+  exit: [1]
+  says: ['trim-gap', 'listed another location', 'still writes to its old destination']
+
+# Only the mistyped prefix has a sufficient snapshot of partition 1, which could not be rebuilt.
+- run: check two-prefixes/capture.tar.gz
+  exit: [1]
+  says: ['trim-gap']
+
+# The server log shows a replica that finds no snapshot.
+- run: check replica-finds-no-snapshot/capture.tar.gz
+  exit: [0]
+  says: ['replica-not-ready']
+  never: ['(?s)Fix the error.*Fix the error']
+
+# Edited: the workers write to neither of the two listed prefixes.
+- run: check two-prefixes/capture.tar.gz
+  edit:
+    - {files: sql-config.json, replace: 's3://bucket/snap', with: 's3://bucket/third'}
+  exit: [3]
+  json:
+    captures.0.health.data: unknown
+  says: [pass exactly the workers]
+
+# Automatic snapshots: a row has an archived LSN above its applied LSN. The cluster served every
+# write.
+- run: check --fail-on warning fresh-snapshot/capture.tar.gz
+  exit: [0]
+- run: upgrade --rollback-to 1.7.8 fresh-snapshot/capture.tar.gz
+  exit: [0]
+- run: check --fail-on warning --require-fault-tolerance ../traffic/snapshots-during-capture/snapshot-in-first-sample.tar.gz
+  exit: [0]
+- run: check --fail-on warning --require-fault-tolerance ../traffic/snapshots-during-capture/snapshot-in-last-sample.tar.gz
+  exit: [0]
+
+# Restate 1.7.12, one node. After the first snapshot, the bucket refused connections.
+- run: check bucket-down.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#.rule': [snapshot-unusable]
+  says: ['1 WARNING: N1 cannot create snapshots', 'Connection refused']
+  never: ['127\.0\.0\.1:21900', OUTAGE]
+
+# Edited: the archived LSN rises between the samples, after the last failure.
+- run: check bucket-down.tar.gz
+  edit:
+    - &rises {files: sample-2-by-N1-leaders.json, replace: ':884', with: ':1900'}
+    - &dayOld {files: srv_1.log, replace: '2027-01-04', with: '2027-01-03'}
+  exit: [0]
+  json:
+    'captures.0.findings.#': 0
+
+# Edited: it may have risen before the last failure.
+- run: check bucket-down.tar.gz
+  edit: [*rises]
+  exit: [0]
+  says: ['N1 cannot create snapshots']
+
+# Edited: the log ends a day before the capture, which shows no later snapshot.
+- run: check --steps bucket-down.tar.gz
+  edit: [*dayOld]
+  exit: [0]
+  says: ['N1 could not create snapshots when its server log ended', 'last failure was at 2027-01-03 05:26']
+
+# The bucket was back, and a snapshot had succeeded since.
+- run: check bucket-back.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#': 0
+
+# latest.json was in the storage class GLACIER. `aws s3 ls` succeeded, and `aws s3 cp` skipped it.
+- run: check archived-latest-json.tar.gz
+  exit: [3]
+  json:
+    'captures.0.health.lost_evidence.#.request': [the download of snapshot metadata]
+  says: ['latest\.json\. Object is of storage class GLACIER']
+
+# Edited: the listing failed too.
+- run: check archived-latest-json.tar.gz
+  edit:
+    - files: capture.json
+      replace: '(aws s3 ls .*)"exit": 0'
+      with: '$1"exit": 255, "error": "Unable to locate credentials"'
+  exit: [3]
+  json:
+    'captures.0.health.lost_evidence.#.request': [the listing of the snapshot repository]
+
+# The data file of the only snapshot was in the storage class GLACIER, so a new replica could not
+# start. The bucket gave the cause in XML.
+- run: check archived-snapshot.tar.gz
+  exit: [0]
+  says: ['"403 Forbidden: InvalidObjectState"']
+
+# The snapshots are newer than the logs. Restarting one worker at a time lost acknowledged writes.
+- run: check snapshots-newer-than-logs.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.action: abandon-snapshots
+    'captures.0.plan.#(stage=="repair")#|#(do%"*Stop all workers*").id': 1
+
+# After the restarts for a new, empty repository, the nodes no longer know that it has no snapshot.
+- run: check new-empty-repository.tar.gz
+  exit: [0]
+  json:
+    captures.0.plan.0.command: 'restatectl snapshots create 0-3 --request-timeout 3600000'
+
+# Each worker has its own destination. A trim left three partitions that could not be rebuilt.
+- run: check destination-per-worker.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, configure-snapshots, trim-logs]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [1, 2, 3]
+  says: ['Do not stop or restart any node before there is a new segment in log 3: without the sequencer on N1']
+- run: removable N3 destination-per-worker.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#.action': [move-log-writes, configure-snapshots, trim-logs, recheck-removable]
+
+# The destination was null on all workers, and thus the same.
+- run: check --steps destination-is-null.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
+  says: ['not null', 'any old disk of N3']
+
+# N4 took two minutes to download the snapshot of partition 1, and logged no error.
+- run: check slow-download.tar.gz
+  exit: [0]
+  says: [may be downloading, can read the snapshot repository]
+- run: whatif --without N1 slow-download.tar.gz
+  exit: [1, 3]
+
+# After a restore from an older backup, new replicas lacked 21 of 82 acknowledged writes.
+- run: whatif --replication 3 snapshots-newer-than-logs.tar.gz
+  exit: [1]
+  json: {obstacle: start-unsafe}
+  never: [config set]

@@ -46,7 +46,7 @@
   never: ['start all its nodes']
 
 # N4, the sequencer, was removed. All registered nodes run. `logs reconfigure` lost 12 writes.
-- run: check documents-show-the-sequencer-gone.tar.gz
+- run: check sequencer-removed.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -63,7 +63,7 @@
 
 # N3 missed the open segments, and N2 lost its disk. The empty start alone lost 28 writes, and none
 # after `logs reconfigure`.
-- run: check logs-move-before-the-empty-start.tar.gz
+- run: check lost-disk-beside-stale-member.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -71,46 +71,46 @@
   says: ['(?s)no nodeset has N2\. restatectl logs list.*--storage-state provisioning']
 
 # N3 lost its data, and untrimmed segments need it. With both documents, the old disk comes first.
-- run: check unseen-logs-whole.tar.gz
+- run: check data-loss-both-documents.tar.gz
   exit: [1]
   json:
     captures.0.plan.0.action: restore-old-disk
 
 # Nodesets that were not read are unknown, and not empty.
-- run: check unseen-logs-only-nodes.tar.gz
+- run: check data-loss-only-nodes.tar.gz
   exit: [1, 3]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [capture-nodesets]
 
 # The export of the log metadata failed, and left an empty file.
-- run: check unseen-logs-failed-export.tar.gz
+- run: check data-loss-empty-log-metadata.tar.gz
   exit: [1, 3]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [capture-nodesets]
 
 # Only the first tenth of the log metadata is left.
-- run: check unseen-logs-cut-off.tar.gz
+- run: check data-loss-log-metadata-cut-off.tar.gz
   exit: [1, 3]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [capture-nodesets]
 
 # All nodesets were read, and none needs the node any more.
-- run: check trimmed-node-may-start-empty.tar.gz
+- run: check lost-node-in-no-nodeset.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [inspect-volume, move-data-aside, allow-empty-disk, start-empty, join-metadata-store]
 
 # The table logs was deleted from this capture by hand, so it cannot show whether a start is safe.
-- run: check old-disks-attached-without-nodesets.tar.gz
+- run: check capture-without-table-logs.tar.gz
   exit: [1, 3]
   says: ['explain absent-nodes']
 
 # N3 and N4 were removed while open segments needed them.
-- run: check worst-export-lacks-its-label.tar.gz
+- run: check two-removed-from-open-segments.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -126,8 +126,8 @@
   says: ['not create a snapshot']
   never: ['Do not stop or restart a running node', 'Start a node again']
 
-# N2 is lost while N3 is read-only. A step that asked whether N3 can be removed led the operator away
-# before the warning against the empty start.
+# N2 is lost while N3 is read-only. The warning against the empty start must come before any step
+# about N3.
 - run: check lost-beside-read-only.tar.gz
   exit: [1]
   json:
@@ -135,7 +135,7 @@
 
 # {node: 3} on three nodes, and N3 lost its disk. bifrost_config was deleted from the capture by hand,
 # and the table logs does not show that no new segment can be placed.
-- run: check unknown-default-replication.tar.gz
+- run: check three-copies-without-bifrost_config.tar.gz
   exit: [1]
   says: ['Do not start N3 with an empty disk']
   never: ['--storage-state provisioning']
@@ -182,13 +182,13 @@
 
 # {zone: 2}. N2, alone in its zone, lost its volume, and the full capture met it during a failing
 # start. A volume snapshot in place of the old disk lost 33 acknowledged writes.
-- run: check backup-taken-for-the-old-disk.tar.gz
+- run: check lone-member-of-zone-lost.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, check-again, no-known-repair]
   says: ['Do not start N2 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
-- run: check backup-taken-for-the-old-disk-documents.tar.gz
+- run: check lone-member-of-zone-lost-documents.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -196,14 +196,14 @@
   says: ['Do not start N2 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
 
 # The usual lost volume: {node: 2} on three nodes. These steps repaired it without a loss.
-- run: check lost-volume-keeps-its-repair.tar.gz
+- run: check lost-volume.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, move-log-writes, trim-logs, inspect-volume, remove-metadata-member, move-data-aside,
        allow-empty-disk, start-empty, join-metadata-store, check-again]
   says: ['no nodeset has N2\. restatectl logs list']
-- run: check lost-volume-keeps-its-repair-documents.tar.gz
+- run: check lost-volume-documents.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
@@ -213,7 +213,7 @@
 
 # N2 is down and read-write, so the move before the fork selects it again. All logs must move once
 # more after it is data-loss.
-- run: check ../reports/node-name-gets-a-capital.tar.gz
+- run: check ../reports/named-node-is-down.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':

@@ -51,7 +51,7 @@
   says: ['Add log-server to the roles of N1', 'Keep all disks and snapshots']
 
 # A copy of that node has all roles, but not its directory db. It has sealed its logs.
-- run: check really-lost.tar.gz
+- run: check partition-store-lost.tar.gz
   exit: [1]
   json:
     captures.0.health.data: lost

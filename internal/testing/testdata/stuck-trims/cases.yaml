@@ -69,11 +69,11 @@
     captures.0.health.data: safe
 
 # Segments that a snapshot covers were dropped. That is a repair, and neither a gap nor a loss.
-- run: diff correct-drop-is-a-repair/before.tar.gz correct-drop-is-a-repair/after.tar.gz
+- run: diff covered-segments-dropped/before.tar.gz covered-segments-dropped/after.tar.gz
   exit: [0, 1]
   says: ['(?s)Resolved.*N3']
   never: [trim-gap, log-records-lost]
-- run: check correct-drop-is-a-repair/after.tar.gz
+- run: check covered-segments-dropped/after.tar.gz
   exit: [0]
   json:
     'captures.0.findings.#(severity=="error")#': []
@@ -161,3 +161,22 @@
   json:
     captures.0.health.data: unknown
     'captures.0.findings.#(severity=="error")#': []
+
+# The whole bucket was listed after a drop of segments that the snapshots cover. A rebuild had all
+# writes.
+- run: check bucket-after-a-drop/capture.tar.gz
+  exit: [0]
+  never: ['trim-gap', 'nodeset-removed-node', 'snapshot-unusable']
+
+# Edited: the only prefix in the bucket is not the destination.
+- run: check bucket-after-a-drop/capture.tar.gz
+  edit:
+    - {files: sql-config.json, replace: 's3://bucket/snap', with: 's3://bucket/other'}
+  exit: [3]
+
+# All four logs are long, and the disks stay full after a trim until they are compacted.
+- run: check four-long-chains.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="later")#|#(action=="trim-logs").args.logs': [0, 1, 2, 3]
+    'captures.0.plan.#(stage=="later")#|@reverse.0.action': compact-storage

@@ -82,7 +82,7 @@
   says: ['N2 was shutting down']
 
 # With 24 partitions, the follower of the busiest is less than two seconds of traffic behind.
-- run: whatif --without N4 ordinary-lag-is-no-obstacle/capture.tar.gz
+- run: whatif --without N4 ordinary-lag/capture.tar.gz
   exit: [0]
 
 # One key gets 770 requests per second. Its follower keeps pace at a distance of 1,850 records.
@@ -130,7 +130,84 @@
   exit: [0]
 
 # A settled cluster with 24 partitions gets bursts of requests, with 1.5 ms of network delay each way.
-- run: whatif --without N4 bursts-with-delay-keep-their-yes/capture.tar.gz
+- run: whatif --without N4 bursts-with-network-delay/capture.tar.gz
   exit: [0]
-- run: whatif --without N3 bursts-with-delay-keep-their-yes/capture.tar.gz
+- run: whatif --without N3 bursts-with-network-delay/capture.tar.gz
   exit: [0]
+
+# Healthy log servers are up to 503 records behind. older.tar.gz has no second reading, and
+# writes.tar.gz has 9 metadata writes per second.
+- run: whatif --without n1 busy-log-servers/backlog.tar.gz
+  exit: [0]
+  json:
+    answer: 'yes'
+
+- run: whatif --without n2 busy-log-servers/backlog.tar.gz
+  exit: [0]
+  json:
+    answer: 'yes'
+
+- run: check busy-log-servers/backlog.tar.gz
+  exit: [0]
+  never: ['node-hanging|node-disk-full|DEGRADED|OUTAGE']
+
+- run: whatif --without n1 busy-log-servers/older.tar.gz
+  exit: [0]
+  json:
+    answer: 'yes'
+
+- run: whatif --without n2 busy-log-servers/older.tar.gz
+  exit: [0]
+  json:
+    answer: 'yes'
+
+- run: check busy-log-servers/older.tar.gz
+  exit: [0]
+  never: ['node-hanging|node-disk-full|DEGRADED|OUTAGE']
+
+- run: whatif --without n1 busy-log-servers/writes.tar.gz
+  exit: [0]
+  json:
+    answer: 'yes'
+
+- run: check busy-log-servers/writes.tar.gz
+  exit: [0]
+  never: ['node-hanging|node-disk-full|DEGRADED|OUTAGE']
+
+- run: upgrade --to 1.8.1 busy-log-servers/writes.tar.gz
+  exit: [0]
+  says: ['\AGO']
+
+# A snapshot was taken during the capture of a busy cluster. Edited: the next status has still not
+# reached it, which is a contradiction, however small its lead.
+- run: check snapshots-during-capture/snapshot-in-first-sample.tar.gz
+  edit: [{files: '*.json', replace: '"archived_log_lsn":3607', with: '"archived_log_lsn":3705'}]
+  exit: [1]
+  json: {'captures.0.findings.#(rule=="snapshot-ahead-of-log").severity': error}
+
+# The status of partition 2 is from during an upload, and the trim point from after it. The samples,
+# the reads and the manifest were deleted, as in a manual capture. The cluster served every write.
+- run: check --fail-on warning snapshots-during-capture/upload-without-samples.tar.gz
+  exit: [0]
+
+# While N2 was being drained, N4 became the candidate for partition 1 with a backlog of 10,000 records.
+# The partition was back after 37 s.
+- run: check replay-during-drain.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.service: outage
+    'captures.0.findings.#(rule=="drain-incomplete").severity': note
+    'captures.0.plan.#(stage=="repair")#|#.action': [await-replay, check-again]
+  says: ['error Partition 1 is unavailable']
+
+# If the candidate applies nothing, it is stalled, and the drain is still not the cause.
+- run: check replay-during-drain.tar.gz
+  edit: [{files: sql-partition_state.json, replace: '19:22:56\.217Z', with: '19:20:00.000Z'}]
+  exit: [1]
+  json: {captures.0.plan.0.action: restart-nodes}
+  says: ['error Partition 1 is unavailable']
+
+# The nodes ran on one overloaded machine, so their clocks agreed. The statuses of N1 were 1.1 s late.
+- run: check overloaded-machine.tar.gz
+  exit: [1]
+  json: {'captures.0.plan.#.action': [diagnose-dead-verdict, check-again]}

@@ -16,7 +16,7 @@
   never: ['cannot start on data']
 
 # 1.8.1 refused the data directory of 1.6.2.
-- run: upgrade --to 1.8 captures.tar.zst/go-from-marker/cluster-marker.json
+- run: upgrade --to 1.8 captures.tar.zst/data-directory-of-1.6.2/cluster-marker.json
   exit: [1]
   says: ['^NO-GO', 'cannot start on data', '1\.7\.3 or newer']
 
@@ -69,14 +69,14 @@
   says: ['subscription-dangling']
 
 # Nodes of 1.6.2 and 1.8.1 were in one cluster. 1.8.1 exited on the data of the old node.
-- run: check captures.tar.zst/skew-advice-skips-a-release/new-node
+- run: check captures.tar.zst/two-releases-apart/new-node
   exit: [1]
   says: ['Upgrade N1 to 1\.7\.14']
   never: ['N1 to 1\.8']
-- run: upgrade --to 1.7.12 captures.tar.zst/skew-advice-skips-a-release/new-node
+- run: upgrade --to 1.7.12 captures.tar.zst/two-releases-apart/new-node
   exit: [0]
   says: ['Restart N1 with Restate 1\.7\.12']
-- run: upgrade --to 1.8.1 captures.tar.zst/skew-advice-skips-a-release/old-node
+- run: upgrade --to 1.8.1 captures.tar.zst/two-releases-apart/old-node
   exit: [1]
   says: ['(?s)blocker.*Remediation.*Restate 1\.7\.14 first']
 
@@ -185,24 +185,24 @@
 
 # A healthy cluster on 1.7.12. 1.7.13 fixes a loss of writes in mixed clusters, and each partition is
 # unavailable while it migrates.
-- run: upgrade --to 1.8.1 fix-and-pause/capture.tar.gz
+- run: upgrade --to 1.8.1 healthy-1.7.12/capture.tar.gz
   exit: [0]
   says: &decision
     - '(?s)^GO: .*\nMeanwhile: .*1\.7\.14 first.*\nDowntime: [^\n]*migrates.*\nRollback: '
     - '(?s)Do not edit state.*pending state changes.*#5416.*Back up .*one node from a backup can lose'
-- run: upgrade --to 1.8.1 fix-and-pause/documents
+- run: upgrade --to 1.8.1 healthy-1.7.12/documents
   exit: [0]
   says: *decision
   json: {'findings.#(gate=="known-faults").class': undecided}
   never: [AVAILABLE, tolerates]
 
 # The rollback plan is written before the upgrade, so its setting must be known by then.
-- run: upgrade --to 1.8.1 --rollback-to 1.7.12 fix-and-pause/capture.tar.gz
+- run: upgrade --to 1.8.1 --rollback-to 1.7.12 healthy-1.7.12/capture.tar.gz
   exit: [0]
   says:
     - 'Rollback: Possible to 1\.7\.12[^:]*experimental-enable-vqueues = true'
   never: ['(?s)Stop editing.*Stop editing']
-- run: upgrade --to 1.8.1 --rollback-to 1.7.14 fix-and-pause/capture.tar.gz
+- run: upgrade --to 1.8.1 --rollback-to 1.7.14 healthy-1.7.12/capture.tar.gz
   exit: [0]
   says: ['Rollback: Possible to 1\.7\.14']
 
@@ -213,12 +213,12 @@
   says: [Data is at risk, No record is known to be lost]
 
 # An upgrade is not done while a node is down.
-- run: upgrade --to 1.8.1 ../restarts/gate-node-down/capture.tar.gz
+- run: upgrade --to 1.8.1 ../restarts/node-down/capture.tar.gz
   exit: [1]
   says: ['^NO-GO: all nodes .* run 1\.8\.1, but']
 
 # A no-go ends after its blockers and their repair.
-- run: upgrade --to 1.8.1 fix-and-pause/documents
+- run: upgrade --to 1.8.1 healthy-1.7.12/documents
   edit: [{files: nodes_config.json, replace: '1\.7\.12', with: 1.6.2}]
   exit: [1]
   json: {'plan.#(stage!="separate")#|#(action=="restart-with-change")': null}
@@ -226,11 +226,11 @@
   never: [warning, Stop editing, Rollback, Not checked]
 
 # The cause of a downtime is named, also if it is a node that could take more work.
-- run: upgrade --to 1.8.1 fix-and-pause/documents
+- run: upgrade --to 1.8.1 healthy-1.7.12/documents
   edit: [{files: nodes_config.json, replace: '(?s)^(.*?)"member"', with: '${1}"standby"'}]
   exit: [0]
   says: ['Downtime: Restarting .*', 'only 2 voters \(N\d is no voter\)']
-- run: upgrade --to 1.8.1 fix-and-pause/documents
+- run: upgrade --to 1.8.1 healthy-1.7.12/documents
   edit: [{files: bifrost_config.json, replace: '(node\\":|node: )2', with: '${1}3'}]
   exit: [0]
   says: ['Downtime: Restarting [^.]*\. The cluster lacks redundancy: logs 0-3 cannot spare a log server']
@@ -282,7 +282,7 @@
   says: ['\ANO-GO']
 
 # The head says which release the steps install, and how to get the steps of the safer route.
-- run: upgrade --to 1.8.1 --all --from 1.7.12 --uses none fix-and-pause/documents
+- run: upgrade --to 1.8.1 --all --from 1.7.12 --uses none healthy-1.7.12/documents
   exit: [0]
   says:
     - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none \S.*documents'
@@ -291,7 +291,7 @@
 
 # Before and during a rolling upgrade from 1.7.12 that lost no write. Nothing on which safety depends
 # needs --all, and the commands for a new capture keep its address.
-- run: upgrade --to 1.8.1 first-screen/full.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/full.tar.gz
   exit: [0]
   says:
     - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*experimental-enable-vqueues.*#6061.*#5587.*Back up.*/cluster-health'
@@ -299,35 +299,35 @@
     - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
     - '--all adds .*2 changes in behavior'
   never: [CAPTURE, 'full\.tar', preflight-signal-recording, sys_vqueues]
-- run: upgrade --to 1.8.1 --all first-screen/full.tar.gz
+- run: upgrade --to 1.8.1 --all rolling-from-1.7.12/full.tar.gz
   exit: [0]
   says:
     - '(?s)preflight-signal-recording.*Warning: This setting makes a rollback'
     - sys_vqueues
     - '#5425'
     - 'https://github\.com/restatedev/restate/issues/6061'
-- run: upgrade --to 1.8.1 first-screen/exports
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/exports
   exit: [0]
   says:
     - 'on a node before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
     - '(?s)Do not edit state.*1\.7\.14.*scopes.*million.*Back up.*/cluster-health.*Rollback'
   never: [CAPTURE, Restart N1, that the capture lacks]
-- run: upgrade --to 1.8.1 first-screen/halfway.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/halfway.tar.gz
   exit: [0]
   says: [continue with N2, Do not edit state, '#6061', back up, 'running 1\.7\.12 on N2 and N3']
   never: [Going through]
-- run: upgrade --to 1.8.1 first-screen/wait.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/wait.tar.gz
   exit: [1]
   says: ['\AWAIT: N1 is still starting', server log]
   never: [blocker]
 
 # The logs have many segments, and some trimmed ones list a removed node. The trim is a step, and the
 # workaround for #5377 is no second one.
-- run: upgrade --to 1.8.1 --all first-screen/unfinished-trim.tar.gz
+- run: upgrade --to 1.8.1 --all rolling-from-1.7.12/unfinished-trim.tar.gz
   exit: [0]
   says: [N4, --trim-log, 'workaround from `restate-lint check']
   never: ['(?s)--trim-log.*--trim-log']
-- run: upgrade --to 1.8.1 first-screen/unfinished-trim.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/unfinished-trim.tar.gz
   exit: [0]
   says: [N4, --trim-log, '#5377']
   never: [Workaround]
@@ -352,7 +352,7 @@
   says: *still-forbidden
   never: *ended
 # 1.7.12 can lose writes after an edit, although its partitions have migrated.
-- run: upgrade --to 1.7.12 first-screen/full.tar.gz
+- run: upgrade --to 1.7.12 rolling-from-1.7.12/full.tar.gz
   edit: [{files: sql-partition_state.json, replace: journal_v2, with: vqueues}]
   exit: [0]
   says: *still-forbidden
@@ -369,7 +369,7 @@
 - run: upgrade --rollback-to 1.6.2 ../exports/removed-node-1.7.12/4-tombstone
   exit: [1]
   says: [Stay on 1.7 or newer, check --steps]
-- run: upgrade --to 1.8.1 ../restarts/gate-node-down/capture.tar.gz
+- run: upgrade --to 1.8.1 ../restarts/node-down/capture.tar.gz
   exit: [1]
   says: [Start N2, Never use an empty data directory, check --steps]
   never: [removable]
@@ -380,7 +380,7 @@
   exit: [1]
   says: ['do not reconfigure, seal or trim a log', check --steps]
 # A fix that restarts nodes relies on the repair before it, so that repair is printed too.
-- run: upgrade --rollback-to 1.7.14 --uses schema-in-bilrost-soon,none ../restarts/gate-node-down/capture.tar.gz
+- run: upgrade --rollback-to 1.7.14 --uses schema-in-bilrost-soon,none ../restarts/node-down/capture.tar.gz
   exit: [1]
   says: ['(?s)Start N2.*Remove experimental-enable-schema-bilrost-encoding']
 
@@ -392,19 +392,19 @@
   never: ['(?s)Meanwhile:.*Meanwhile:']
 
 # Halfway from 1.7.12 to 1.8.1, an edit of state can undo acknowledged writes, whatever the answer.
-- run: upgrade --to 1.8.1 first-screen/wait.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/wait.tar.gz
   exit: [1]
   says: ['\AWAIT', 'Do not edit state']
-- run: upgrade --to 1.8.1 ../slow/migration.tar.gz
+- run: upgrade --to 1.8.1 slow-migration.tar.gz
   exit: [1]
   says: ['\AWAIT', 'Do not edit state']
-- run: upgrade --to 1.8.1 first-screen/down.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/down.tar.gz
   exit: [1]
   says: ['\ANO-GO', 'Do not edit state', 'Never use an empty data directory', 'Keep N2, N4 and N5 running']
-- run: upgrade --rollback-to 1.7.12 first-screen/down.tar.gz
+- run: upgrade --rollback-to 1.7.12 rolling-from-1.7.12/down.tar.gz
   exit: [1]
   says: ['\ANO-GO', 'Do not edit state']
-- run: upgrade --to 1.8.1 first-screen/halfway.tar.gz
+- run: upgrade --to 1.8.1 rolling-from-1.7.12/halfway.tar.gz
   exit: [0]
   says: ['\AGO', 'Do not edit state', 'experimental-enable-vqueues = true', 'restate-lint upgrade --rollback-to 1.7.14']
 - run: upgrade --to 1.8.1 ../../../../snapshots/examples/removed-node/after
@@ -412,3 +412,328 @@
   json:
     verdict: no-go
     precautions: null
+
+# Three nodes on 1.3.2. After a start of 1.5.3, 1.3.2 refused the data.
+- run: upgrade --to 1.5 three-nodes-on-1.3
+  exit: [3]
+- run: upgrade --from 1.3.2 --to 1.5 three-nodes-on-1.3
+  exit: [1]
+  json: {'findings.#(gate=="skips-release").class': blocker}
+- run: upgrade --from 1.5.3 --to 1.6 three-nodes-on-1.3
+  exit: [1]
+  json: {'findings.#(gate=="from-contradicted").class': unknown}
+
+# No node has the role http-ingress. With these roles, 1.3.2 served requests, and 1.5.3 did not.
+- run: check no-ingress-role
+  exit: [0]
+- run: upgrade --from 1.4.4 --to 1.5 no-ingress-role
+  exit: [1]
+  json:
+    'findings.#(rule=="role-missing").class': blocker
+    'findings.#(gate=="unknown-release").class': unknown
+- run: check no-ingress-on-1.5/capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.service: outage
+    'captures.0.findings.#(rule=="role-missing").subject.part': http-ingress
+- run: upgrade --to 1.6 no-ingress-on-1.5/capture.tar.gz
+  exit: [1]
+  says: [Add the role http-ingress]
+- run: check ../settings/compose-without-ingress/compose.yaml
+  exit: [1]
+  says: [No node has the http-ingress role]
+
+# The capture shows 1.5, but not its patch. The outage is a blocker on every patch.
+- run: upgrade --to 1.5.3 no-ingress-on-1.5/capture.tar.gz
+  exit: [1]
+  json:
+    'findings.#(class=="unknown").gate': unknown-release
+
+# A healthy cluster on 1.8.1 that began on 1.3.2. The workers N4 to N6 have the state member, and never
+# voted. With N3 stopped, a metadata write succeeded.
+- run: check --fail-on warning workers-from-1.3
+  exit: [0]
+  json: {captures.0.plan: []}
+- run: whatif --survey workers-from-1.3
+  exit: [0, 3]
+  never: [OUTAGE]
+- run: whatif --without N3 workers-from-1.3
+  exit: [3]
+- run: removable N6 workers-from-1.3
+  exit: [1, 3]
+  json: {'nodes.0.blockers.#(kind=="metadata-member")': null}
+  says: [whether N6 counts toward the metadata quorum]
+
+# Restate 1.3.2 refused `metadata-server remove-node`, and has no tables config and loglet_workers.
+- run: removable N5 removal-on-1.3/drained.tar.gz
+  exit: [3]
+  json: {nodes.0.steps: []}
+  says: [only for Restate 1.4 and newer]
+- run: removable N3 removal-on-1.3/voter.tar.gz
+  exit: [1]
+  json: {nodes.0.steps: []}
+- run: check removal-on-1.3/voter.tar.gz
+  exit: [0, 3]
+  says: [only for Restate 1.4 and newer]
+  never: [restate-lint capture]
+- run: check removal-on-1.3/voter.tar.gz
+  edit: [{files: '*.txt', replace: '(?m)^( N3.*)Member ', with: '${1}Standby'}]
+  exit: [0, 1, 3]
+  says: [commands that work only with Restate 1.4]
+  never: [metadata-server remove-node]
+
+# The schema registry is in the compact encoding, and 1.7.12 started no partition.
+- run: upgrade --rollback-to 1.7.12 compact-schema-export/store.tar.gz
+  exit: [1]
+  json: {'findings.#(gate=="schema-in-bilrost").class': blocker}
+
+# By its release notes, restatectl 1.8 prints both encodings of the schema registry as JSON. Restate
+# 1.7.12 cannot read the compact one.
+- run: upgrade --rollback-to 1.7.12 ../settings/worker-setting-on-a-log-server/capture.tar.gz
+  exit: [0, 1]
+  json: {'findings.#(gate=="schema-in-bilrost")': null}
+- run: upgrade --rollback-to 1.7.12 ../settings/worker-setting-on-a-log-server/capture.tar.gz
+  edit: [{files: capture.json, replace: 'restatectl 1\.7\.12', with: restatectl 1.8.1}]
+  exit: [1, 3]
+  json: {'findings.#(gate=="schema-in-bilrost").class': unknown}
+
+# 1.3.2 provisioned {node: 2} with the older name of the setting.
+- run: check --fail-on warning old-replication-setting/compose.yaml
+  exit: [0]
+  says: [only for Restate 1.5 and newer]
+
+# The releases after 1.8.1 in the following cases were written by hand into healthy captures.
+- run: check later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}2.0.0'}
+  exit: [0]
+  json:
+    captures.0.newer_release: 2.0.0
+  says: [Restate 2.0.0 is newer]
+- run: check --all later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}2.0.0'}
+  exit: [0]
+  says: [Restate 2.0.0 is newer, may apply]
+- run: describe later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+- run: whatif --without N1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+- run: whatif --survey later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+- run: removable N1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [1]
+  says: [Restate 1.9.0 is newer]
+- run: upgrade --to 1.9.1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [3]
+  says: [Restate 1.9.0 is newer]
+- run: diff later-release/1.8.1.tar.gz later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0, 1]
+  says: [Restate 1.9.0 is newer]
+- run: timeline later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0, 3]
+  says: [Restate 1.9.0 is newer]
+- run: redact later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+
+# Each location has a third level. That is corrupt in 1.8.1, and proves nothing about 1.9.
+- run: check later-release/prod
+  exit: [3]
+  json:
+    captures.0.outcome.cause: not-understood
+    captures.0.findings: []
+    'captures.0.unchecked.#(rule=="nodeset-removed-node")': null
+- run: check later-release/prod
+  edit:
+    - {files: '*.json', replace: '1\.9\.0', with: 1.8.1}
+  exit: [3]
+  json:
+    captures.0.findings.0.rule: metadata-corrupt
+
+# The nodesets are checked all the same.
+- run: check later-release/prod
+  edit:
+    - {files: 'bifrost*', replace: '(nodeset\\":\[)', with: '${1}9,'}
+  exit: [1]
+  json:
+    captures.0.findings.0.rule: nodeset-unknown-node
+
+# The mistyped setting may be a new one.
+- run: check --require-complete --rule setting-ignored later-release/compose.yaml
+  exit: [3]
+  json:
+    captures.0.unchecked.0.rule: setting-ignored
+
+# A hotfix comes after its release, and has its faults.
+- run: upgrade --to 1.8.1-hotfix.3 later-release/1.8.1.tar.gz
+  exit: [0]
+- run: upgrade --rollback-to 1.8.1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.8.1-hotfix.3'}
+  exit: [0, 3]
+- run: check --all later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.8.1-hotfix.3'}
+  exit: [0]
+  json:
+    captures.0.newer_release: null
+  says: ['5587']
+
+# N1 is a canary on 1.8.1, and N4 has crashed. When N2 and N3 were upgraded in this state, three
+# more partitions migrated irreversibly.
+- run: check crash-beside-canary.tar.gz
+  exit: [0]
+  says: [version-skew, 'upgrade --to 1\.8\.1 NEW-CAPTURE', 'upgrade --rollback-to 1\.7\.12 NEW-CAPTURE']
+  never: ['Upgrade N\d']
+  json:
+    'captures.0.plan.#(stage=="later")': null
+- run: upgrade --rollback-to 1.7.12 crash-beside-canary.tar.gz
+  exit: [1]
+  says: [NO-GO, not edit state]
+  never: ['Upgrade N\d']
+- run: upgrade --to 1.8 crash-beside-canary.tar.gz
+  exit: [1]
+  says: [NO-GO, not edit state]
+# upgrade cannot judge a release that it does not know, so the step stays.
+- run: check --steps crash-beside-canary.tar.gz
+  edit:
+    - {files: '*.json', replace: '1\.8\.1', with: 1.99.1}
+    - {files: '*.json', replace: '1\.7\.12', with: 1.98.1}
+  exit: [0, 3]
+  says: ['Upgrade N2 and N3 to 1\.99\.1']
+
+# N1, the first of four nodes, has just started with 1.8.1. After the wait, each restart keeps the quorum.
+- run: check first-node-just-upgraded.tar.gz
+  exit: [0]
+  says: [starting]
+  never: [causes downtime, has no quorum]
+- run: upgrade --to 1.8 first-node-just-upgraded.tar.gz
+  exit: [1]
+  says: [WAIT, not edit state]
+
+# N3 was removed too early, and the rollout has stopped N4. Starting N4 and two trims repaired the cluster.
+- run: check removed-node-during-rollout.tar.gz
+  exit: [1]
+  says: [Start N4]
+  never: [Start N3]
+- run: upgrade --to 1.8 --config rule-off.yaml removed-node-during-rollout.tar.gz
+  exit: [1]
+  says: [Start N4, not edit state, 'upgrade --to 1\.8\.1 --config.*rule-off.* NEW-CAPTURE']
+  never: [Start N3, check NEW-CAPTURE]
+- run: upgrade --to 1.8 --all removed-node-during-rollout.tar.gz
+  exit: [1]
+  says: [Start N4, 'upgrade --to 1\.8\.1 NEW-CAPTURE', 'upgrade --rollback-to 1\.7\.12 NEW-CAPTURE']
+  never: [Start N3]
+- run: upgrade --to 1.8 removed-node-during-rollout.tar.gz
+  exit: [1]
+  says: ['1\. Start N4', check --steps]
+  never: ['(?m)^\s+2\. ']
+
+# N1 and N2 run 1.8.1, and N3 runs 1.7.12. N2 was killed 3 s after each start, as by a memory limit.
+# It then started on 1.7.12, the rollback was completed, and none of 1,127 writes was lost.
+- run: upgrade --rollback-to 1.7.12 node-dies-on-the-new-release/capture.tar.gz
+  exit: [0, 1]
+  says: ['(?i)\bstart\b[^.]{0,80}1\.7\.12', 'experimental-enable-vqueues', '(?i)not\s+edit\s+state', '(?i)empty\s+data']
+- run: upgrade --to 1.8.1 node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  never: ['(?i)\bstart\b[^.]{0,80}1\.7\.12']
+- run: upgrade --rollback-to 1.6.2 node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  never: ['(?i)\bstart\s[^.]{0,40}1\.6\.2']
+- run: upgrade --rollback-to 1.7.12 --uses schema-in-bilrost node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  never: ['(?i)\bstart\s+(Restate|(it|N\d)\s+(with|on)(\s+Restate)?)\s+1\.7\.12']
+- run: upgrade --rollback-to 1.7.12 node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  says: ['start it with Restate 1.7.12', 'cannot show with which options N2 ran']
+
+# The same capture, with an unknown member in each nodeset: more than the stopped node speaks against the rollback.
+- run: upgrade --all --rollback-to 1.7.12 node-dies-on-the-new-release/capture.tar.gz
+  edit: [{files: bifrost_config.json, replace: '(nodeset\\":\[)', with: '${1}9,'}]
+  exit: [1]
+  never: ['start it with Restate 1.7.12']
+
+# prod is an export of Restate 1.7.12. candidate is the same export, with the release edited by hand to 1.8.0-rc.1.
+- run: upgrade --to 1.8.0-rc.1 release-candidate/prod
+  exit: [3]
+  never: ['(?m)^GO']
+- run: upgrade --to 1.8.0 release-candidate/prod
+  exit: [0]
+  says: ['[Dd]o not edit']
+- run: upgrade --to 1.8.0 release-candidate/candidate
+  exit: [0, 3]
+  never: ['(?m)^DONE']
+- run: upgrade --rollback-to 1.7.14 release-candidate/candidate
+  exit: [3]
+  says: ['Do not edit state']
+
+# The worker N4 was stopped on 1.6.2, and the others were upgraded to 1.8.1. It worked with neither release.
+- run: check forgotten-worker.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [remove-outdated-node]
+- run: removable N4 forgotten-worker.tar.gz
+  exit: [0]
+# On the release of the others, it may be started or removed.
+- run: check forgotten-worker.tar.gz
+  edit: [{files: '*.json', replace: '1\.6\.2', with: '1.8.1'}]
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-nodes]
+    captures.0.plan.0.warning: null
+  says: ['Nothing depends on N4']
+
+# N4 was removed too early. An upgrade may follow only if a new capture shows that the repair has
+# worked.
+- run: upgrade --to 1.8 absent-member-before-upgrade.tar.gz
+  exit: [1]
+  json:
+    'plan.#(do%"*rerun restate-lint upgrade*").action': capture-again
+
+# N1 had just been upgraded from 1.7.12 to 1.8.1, and partition 0 was migrating 277,000 invocations.
+# The outage ended without any intervention after 40 s.
+- run: check slow-migration.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.service: outage
+    'captures.0.plan.#(stage=="repair")#|#.action': [await-migration, check-again]
+  says: [VQueues Migration Progress]
+- run: upgrade --to 1.8.1 slow-migration.tar.gz
+  exit: [1]
+  says: [Wait for the migration]
+- run: whatif --without N1 slow-migration.tar.gz
+  exit: [1]
+- run: redact slow-migration.tar.gz
+  exit: [0]
+
+# Without the reads, the outage is not observed, but the step is the same.
+- run: check slow-migration.tar.gz
+  edit: [{files: ingress-reads.json, replace: timed-out, with: not-connected}]
+  exit: [3]
+  json: {captures.0.plan.0.action: await-migration}
+
+# The same status without a pending migration is a stall.
+- run: check slow-migration.tar.gz
+  edit: [{files: sql-partition_state.json, replace: journal_v2, with: vqueues}]
+  exit: [1]
+  json: {captures.0.plan.0.action: restart-nodes}
