@@ -48,7 +48,7 @@ func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
 
 func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
 	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "github", testpath.Captures("upgrades/absent-member-before-upgrade.tar.gz"))
-	if !matchesWrapped(`::error .*%0Aupgrade-step-order\.tar\.gz: AVAILABLE, DATA AT RISK`, stdout) {
+	if !matchesWrapped(`::error .*%0Aabsent-member-before-upgrade\.tar\.gz: AVAILABLE, DATA AT RISK`, stdout) {
 		t.Errorf("the annotation lacks the state of the cluster:\n%s", stdout)
 	}
 }
