@@ -400,7 +400,7 @@ func TestCopyButtons(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	do(t, tab, chromedp.Evaluate[any](`navigator.clipboard.writeText = async text => { document.title = text }; 0`))
 	do(t, tab, chromedp.Click(chromedp.CSS(".remediation .copy")))
-	if got, want := do(t, tab, chromedp.Title()), `restatectl sql "SELECT`; !strings.HasPrefix(got, want) {
+	if got, want := do(t, tab, chromedp.Title()), "export RESTATECTL_ADDRESS=http://"; !strings.HasPrefix(got, want) {
 		t.Errorf("the button of the first step copies %q, want the prefix %q", got, want)
 	}
 	do(t, tab, chromedp.Click(chromedp.CSS(".subtitle .copy")))
