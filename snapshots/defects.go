@@ -146,8 +146,9 @@ func (s *Snapshot) defectsOfLog(log *Log) (defects, undecodable []documents.Gap)
 	return defects, undecodable
 }
 
-// addDefects adds the given defects to s.Gaps, with one gap for each repeated edit. They belong to
-// the document of the given kind, or to the SQL query result that substitutes for that document.
+// addDefects adds the given defects to s.Gaps. Repetitions of the same mistake become one entry.
+// The defects belong to the document of the given kind, or to the SQL query result that substitutes
+// for that document.
 func (s *Snapshot) addDefects(kind documents.Kind, defects []documents.Gap) {
 	if len(defects) == 0 {
 		return

@@ -58,8 +58,8 @@ func AddEntries(p *page.Page, entries []*Entry) {
 	}
 }
 
-// AddNext adds a section with the next steps, if there are any. It omits the kinds Review and
-// Orphan, because the entries already show what these would.
+// AddNext adds a section with the next steps, if there are any. It omits advice of the kinds Review
+// and Orphan, because the report already shows the differences and the unused golden files.
 func (r *Report) AddNext(p *page.Page) {
 	next := lists.Filter(r.Next, func(a Advice) bool { return a.Kind != Review && a.Kind != Orphan })
 	if len(next) > 0 {

@@ -91,8 +91,9 @@ func New(compared []*golden.Comparison, orphans lookup.Orphans, remedy *lookup.R
 	return r
 }
 
-// Failures returns the entries that fail the run, the worst first. It omits the golden files that
-// r.Remedy may put to use again, because a rename is one problem and not two.
+// Failures returns the entries that fail the run, the worst first. A renamed capture would appear
+// twice: as a capture without a golden file, and as a golden file without a capture. Failures omits
+// the second entry.
 func (r *Report) Failures() []*Entry {
 	failures := lists.Filter(slices.Concat(r.Captures, r.Vanished), func(e *Entry) bool {
 		return e.State != golden.Matching && !(e.State == vanished && e.MayHaveMoved)

@@ -31,8 +31,9 @@ func (g Gap) Position() text.Position {
 // HasLine reports whether g.Position has a line and a column.
 func (g Gap) HasLine() bool { return g.Position().Line > 0 }
 
-// IsAboutFile reports whether Describe identifies the document even without its key: g has a line,
-// or its file is named after the key.
+// IsAboutFile reports whether a file position is enough to tell the reader which document is at
+// fault. That is true if g has a line, or if the file is named after its document, as
+// nodes_config.json is.
 func (g Gap) IsAboutFile() bool {
 	return g.HasLine() || g.Key != "" && KeyFromFileName(string(g.Source)) == g.Key
 }

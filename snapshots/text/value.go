@@ -115,8 +115,9 @@ func (v Value) Pos() Position {
 // Name returns the name of the value for messages, such as "storage state of N3".
 func (v Value) Name() string { return v.label + v.labelSuffix }
 
-// WithName returns a copy of v with a different name for messages. The optional suffix tells the
-// value from others of its kind, which belong to one Anomaly.Family.
+// WithName returns a copy of v with a different name for messages. The optional suffix, such as the
+// id of a node, appears in messages too. It is ignored when repetitions of a mistake are grouped
+// (see Anomaly.Family).
 func (v Value) WithName(label string, suffix ...string) Value {
 	v.label, v.labelSuffix = label, strings.Join(suffix, "")
 	return v

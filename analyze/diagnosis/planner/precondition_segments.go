@@ -66,9 +66,10 @@ func (d *definition) sealGuards() []*precondition {
 	return requires(sealCanFinish)
 }
 
-// logsOfPartitionsCanBeSealed is logsCanBeSealed for the logs of Args.Partitions. An unfreeze may
-// thus end the outage of one partition while the log of another cannot be sealed. It is useless
-// for that other partition, even if the log has stopped already: a new leader needs the seal.
+// logsOfPartitionsCanBeSealed requires that the logs of Args.Partitions can be sealed, because a
+// new leader has to seal its log. That holds even for a log that has stopped already. It ignores
+// all other logs, so that a step may still end the outage of one partition while the log of another
+// cannot be sealed.
 var logsOfPartitionsCanBeSealed = logsCanBeSealed.unless(func(model *model, args message.Args) bool {
 	blocked := retire.PartitionsOf(model.capture().Snapshot, logsCanBeSealed.blockedLogs(model, args))
 	return !lists.Overlap(args.Partitions, blocked)
@@ -85,9 +86,10 @@ var sealCanFollowRestart = sealCanFinish.unless(func(model *model, args message.
 		lists.Overlap(slices.Concat(args.Nodes, args.OtherNodes), missing)
 })
 
-// drainCanFollow guards the other steps of a removal: the new segments, and the removal of a vote.
-// While a leaving node has yet to be drained, it requires sealCanFinish for all logs, as the drain
-// does. Without the drain these steps achieve nothing, and a new segment may select a missing member.
+// drainCanFollow is a precondition of two steps in the removal of a node: giving the logs new
+// segments, and removing the node from the metadata cluster. It fails if the node still has to be
+// drained, and sealCanFinish forbids that drain. Without the drain, both steps achieve nothing, and
+// Restate may put a node that is down into a new nodeset.
 var drainCanFollow = (&precondition{
 	holds:     func(model *model, _ message.Args) sim.Tristate { return sealCanFinish.holds(model, message.Args{}) },
 	establish: func(model *model, _ message.Args) actions.List { return sealCanFinish.remedy(model, message.Args{}) },

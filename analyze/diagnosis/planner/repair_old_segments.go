@@ -415,8 +415,9 @@ func varyUrgentSnapshot(entry *definition, model *model, args *message.Args) mes
 	return varyUrgentSave(entry, model, args)
 }
 
-// varyUrgentSave returns the sentence that the snapshot or the flush is needless if Args.Nodes return
-// soon. It returns nil if one of them has lost its records, or if a start is unsafe.
+// varyUrgentSave returns an extra sentence for the steps that write the state of running replicas
+// to disk or to a snapshot. It says that the step is needless if Args.Nodes return soon. The result
+// is nil if one of these nodes has lost its records, or if starting a node is unsafe.
 func varyUrgentSave(_ *definition, model *model, args *message.Args) message.Message {
 	if model.isStartUnsafe() || lists.Overlap(args.Nodes, model.status.NodesWith(health.UnderReplicated)) {
 		return nil

@@ -93,8 +93,8 @@ func Addressed(status *health.Status, command string) string {
 	return command + " --address " + strings.Join(r.addresses, ",")
 }
 
-// send adds --single-address to a restatectl command if the route is mixed and the command has no
-// address. Otherwise it returns command unchanged.
+// send adds --single-address to a restatectl command that has no address, if another cluster
+// answers at the address of some node. Otherwise it returns command unchanged.
 func (r route) send(command message.Message) message.Message {
 	line := command.String()
 	if !r.isMixed || !strings.HasPrefix(line, "restatectl ") || strings.Contains(line, "-address ") {
@@ -106,8 +106,8 @@ func (r route) send(command message.Message) message.Message {
 // quotedCommandPattern matches a restatectl command in a sentence, with its backticks.
 var quotedCommandPattern = text.LazyRegexp("`restatectl [^`]*`")
 
-// apply gives the commands of step the option --single-address if the route is mixed. That includes
-// the commands that its verification and its follow-up quote.
+// apply passes each command of step through send, including the commands that are quoted in its
+// verification and its follow-up.
 func (r route) apply(step *actions.Step) {
 	if !r.isMixed {
 		return
@@ -127,9 +127,10 @@ func (r route) apply(step *actions.Step) {
 	step.Preconditions, step.Round.Items = sendAll(step.Preconditions), sendAll(step.Round.Items)
 }
 
-// needsSetup reports whether step has to begin with route.setup. That is so if it uses restatectl,
-// directly or through a procedure of the guide. It is also so if it takes a new capture, and the
-// present one does not record its address. An independent step is not part of a plan, and only reads.
+// needsSetup reports whether step needs the line that points restatectl at the cluster. That is
+// true if the step runs restatectl, or refers to a guide that does. It is also true if the step
+// takes a new capture, and the current capture does not record its address. It is always false for
+// advice outside a plan (see isIndependent), which only reads.
 func (d *definition) needsSetup(model *model, step *actions.Step) bool {
 	commands := step.Command.Append(step.Verification).String() + step.Preconditions.CommandLine() +
 		step.Round.Items.CommandLine()

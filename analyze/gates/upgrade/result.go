@@ -60,9 +60,9 @@ func (r *Report) AsResult() *diagnosis.Result {
 	return result
 }
 
-// decision returns the value of diagnosis.Result.Decision: the headline of the text report, the
-// precautions and, for a "go", the preparations. It omits what the check command forbids, because
-// the verdict of that command has it.
+// decision returns the lines that CI formats print about the upgrade (see
+// diagnosis.Result.Decision): the verdict, what not to do during the upgrade and, for a "go", what
+// to do before it. The prohibitions that result from faults of the cluster are printed separately.
 func (r *Report) decision() []string {
 	lines := []string{upgradeVerdict(r).String() + describeProgress(r)}
 	if r.Precautions != nil {

@@ -101,8 +101,8 @@ func (m message) numberIf(condition bool) uint64 {
 	return m.Number
 }
 
-// findSigns returns one sign, which is a candidate restore, for each message in which the counter c
-// proves one. findRestores merges the signs of the same restore.
+// findSigns returns a restore for each message in which the counter c has gone back. Many messages
+// can show the same restore, so findRestores merges the results.
 func (ix *logIndex) findSigns(c counter) (signs []restore) {
 	valueOf := func(m message) uint64 { _, value := c.read(m); return value }
 	history := make(map[counterSeries][]message) // the messages since the last sign

@@ -401,7 +401,8 @@ func (t *Timeline) describeRestores() string {
 		t.describeLocalName(), t.describePossibleCopy())
 }
 
-// describeLocalName returns the caveat for CaptureSummary.MayBeLocal, or "".
+// describeLocalName returns a caveat if the time in the name of a capture may be local time instead
+// of UTC, so that the captures may be out of order. Otherwise it returns "".
 func (t *Timeline) describeLocalName() string {
 	return wording.If(t.Captures.MayBeLocal != "", "The name "+t.Captures.MayBeLocal+" has no time zone, and was "+
 		"taken as UTC. If it is in local time, the captures are out of order, and the metadata may not have gone back.")

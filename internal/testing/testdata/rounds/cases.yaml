@@ -198,7 +198,7 @@
   json:
     'captures.0.plan.#(action=="no-known-repair").risk': command
 
-# N4 was removed, and N3 is lost for good. Old segments have no write quorum without them, so the
+# N4 was removed, and N3 is permanently lost. Old segments have no write quorum without them, so the
 # trim kept failing.
 - run: check lost-node-blocks-the-trim.tar.gz
   exit: [1]
