@@ -155,6 +155,12 @@ func reportUndetectedLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets n
 			finding.Why = "Enough nodes have these records, but in too few zones or regions. Either the setting " +
 				"location of a member has changed since they were written, or a member without them has lost data."
 		}
+	} else if stores.MayHaveLagged(node.ID) {
+		says.One = "is running, but lacks log records that may have too few copies"
+		says.Many = "are running, but lack log records that may have too few copies"
+		finding.Observed = "a tail below the end of " + wording.JoinAnd(segments)
+		finding.Why = "Copies were lost if the node's disk was emptied or restored, or lost power without fsync. " +
+			"None were lost if it was only full or stalled. The capture does not show which happened."
 	} else {
 		says.One = "is running, but has lost its older log data"
 		says.Many = "are running, but have lost their older log data"

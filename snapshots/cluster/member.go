@@ -25,7 +25,7 @@ const (
 	// StateNotShown means that the SQL table "nodes" shows no storage state for the node. The node may
 	// have dropped the log-server role, or may never have had it.
 	StateNotShown
-	// EmptiedDisk means that the log store was emptied, or restored from an older copy.
+	// EmptiedDisk means that the log store was emptied.
 	EmptiedDisk
 	// ForeignDisk means that the database in which the log server keeps its records was written by
 	// another cluster, or by this cluster in a history that differs from the captured one.
@@ -33,8 +33,8 @@ const (
 	// NoRecords means that the node stores none of the records of the older segments. It lost its
 	// disk, is another server under the same id, or was down while the records were written.
 	NoRecords
-	// ShortTail means that the node lacks the last records of a sealed segment. In addition, too few
-	// of the other members have those records.
+	// ShortTail means that the node lacks the last records of a segment. In addition, too few of the
+	// other members are known to have those records.
 	ShortTail
 )
 

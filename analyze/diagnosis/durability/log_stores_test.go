@@ -47,13 +47,13 @@ func TestLogStores_Decisions(t *testing.T) {
 	}{
 		{"healthy", unchanged, nil},
 		{"sequencer lags by 16 records", stored(1, 24, 40, 40), nil},
-		{"sequencer lacks 17 records", truncated, defects{1: emptied}},
+		{"sequencer lacks 17 records", truncated, defects{1: short}},
 		{"sequencer lacks them without a restart", all(truncated, neverRestarted(1)), nil},
 		{"sequencer rejects writes", all(truncated, inServerRows(1, func(r *serverRow) { r.RejectsWrites = true }, 1)),
 			nil},
 		{"sequencer reports no tail", inServerRows(1, noTail, 1), nil},
 		{"sequencer forgot the global tail too",
-			all(truncated, inServerRows(1, func(r *serverRow) { r.GlobalTail = 1 }, 1)), defects{1: emptied}},
+			all(truncated, inServerRows(1, func(r *serverRow) { r.GlobalTail = 1 }, 1)), defects{1: short}},
 		{"sequencer is no member",
 			all(truncated, inSegment(1, func(s *snapshots.Segment) { s.Placement.Nodeset = nodeIDs{2, 3} })), nil},
 
@@ -83,7 +83,7 @@ func TestLogStores_Decisions(t *testing.T) {
 		{"one copy, trimmed", all(oneCopy, inCapture(func(c *evidence.Capture) { c.Logs.Get(0).TrimPoint.LSN = 80 })),
 			nil},
 		{"one copy, replication never satisfiable", all(oneCopy, copies(4)), nil},
-		{"one copy, the sequencer lost its own", stored(1, 0, 39, 40), defects{1: emptied}},
+		{"one copy, the sequencer lost its own", stored(1, 0, 39, 40), defects{1: short}},
 		{"one copy, beside a foreign disk", all(oneCopy, namesSequencer(0, 2, 1)), defects{1: foreign}},
 
 		{"members name the sequencer", namesSequencer(1, 1, 1, 2, 3), nil},
@@ -109,6 +109,53 @@ func TestLogStores_Decisions(t *testing.T) {
 			listed := len(stores.Damaged) + len(stores.PossiblyEmptied) + len(model.Foreign.Nodes) + len(stores.Short)
 			if listed != len(row.want) {
 				t.Errorf("LogStores lists %d defects, want %d: %+v", listed, len(row.want), stores)
+			}
+		})
+	}
+}
+
+// N1 sequenced the second segment before its restart, and lacks its last 30 records.
+func TestLaggingSequencer_Decisions(t *testing.T) {
+	behind, peersStayedUp := stored(1, 10, 40, 40), all(neverRestarted(2), neverRestarted(3))
+	oneCopy := inSegment(1, func(s *snapshots.Segment) { s.Placement.Replication = cluster.Replication{Node: 1} })
+	knowsSegment := namesSequencer(1, 1, 1)
+	// N3 has run since it sequenced the second segment, but may have been down during the first.
+	behindInBoth := all(neverRestarted(2), stored(0, 10, 40, 40), sequencedBy(0, 2), stored(1, 40, 40, 40),
+		inSegment(1, func(s *snapshots.Segment) { s.Sequencer = cluster.GenerationalNodeID{ID: 3, Generation: 2} }),
+		func(truth *groundTruth) {
+			truth.segments[2] = segment{base: 81, end: 121, sequencer: 1, stored: map[int]int{1: 10, 2: 40, 3: 40}}
+			truth.segments = append(truth.segments, segment{base: 121, end: 121, sequencer: 2, stored: map[int]int{1: 0, 2: 0}})
+		})
+	behindInOpen := inServerRows(2, func(r *serverRow) { r.LocalTail, r.GlobalTail = 1, 21 }, 1)
+	const cleared, mayHaveLagged, lost = "cleared", "may have lagged", "lost"
+	for _, row := range []struct {
+		name   string
+		change change
+		want   string
+	}{
+		{"both peers stayed up", peersStayedUp, cleared},
+		{"it has only an earlier segment", all(peersStayedUp, stored(1, 0, 40, 40)), cleared},
+		{"it knows only the start of the segment", all(peersStayedUp, noServerRows(0, 1), knowsSegment), cleared},
+		{"one peer stayed up, and one copy is enough", all(neverRestarted(2), oneCopy), cleared},
+		{"one peer has restarted", neverRestarted(2), mayHaveLagged},
+		{"one peer did not report", all(peersStayedUp, noServerRows(1, 3)), mayHaveLagged},
+		{"one peer lacks the last record", all(peersStayedUp, stored(1, 10, 40, 39)), mayHaveLagged},
+		{"it is behind in its open segment too", all(peersStayedUp, behindInOpen), mayHaveLagged},
+		{"it has a backlog in a peer's open segment", all(peersStayedUp, behindInOpen, sequencedBy(2, 2)), cleared},
+		{"a peer's segment lacks the proof", behindInBoth, mayHaveLagged},
+		{"a peer's segment lacks nothing", all(behindInBoth, stored(0, 40, 40, 40)), cleared},
+		{"it has no sign of its old disk", all(peersStayedUp, noServerRows(0, 1), stored(1, 0, 40, 40)), mayHaveLagged},
+		{"it lacks the first records of the log", all(peersStayedUp, stored(0, 0, 40, 40), stored(1, 0, 40, 40)), lost},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			stores, got := modelAfter(t, threeSegments, trimmedTo(0), behind, row.change).LogStores, cleared
+			if stores.MayHaveLagged(1) {
+				got = mayHaveLagged
+			} else if stores.Damaged[1] != nil {
+				got = lost
+			}
+			if got != row.want {
+				t.Errorf("N1 is %q, want %q: %+v", got, row.want, stores)
 			}
 		})
 	}

@@ -392,7 +392,7 @@ func sayUnderReplicated(status *Status, condition *Condition) message.Message {
 	case status.Data == Lost || status.hasLostRecords() || status.Has(LastCopiesMissing):
 		return nil
 	case condition.Cause == causeUndetectedLoss:
-		return status.format("{nodes} {has|have} lost log data, so some records are under-replicated.", condition, "")
+		return status.format("{nodes} {lacks|lack} some older log records.", condition, "")
 	}
 	return status.format("The copies of some records on {nodes} are missing.", condition, "")
 }

@@ -130,3 +130,32 @@
 - run: check --fail-on warning old-node-beside-new-ones.tar.gz
   exit: [0]
   never: ['node-crash-loop', '(?i)crash.loop']
+
+# The disk of N2 filled up. N2 kept sequencing, and was restarted. Digests showed two copies of each record.
+- run: check leader-restarted-after-a-full-disk.tar.gz
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="log-server-data-loss")': null}
+  never: [lost its older, DATA AT RISK]
+- run: whatif --without N1 leader-restarted-after-a-full-disk.tar.gz
+  exit: [0]
+  says: ['(?m)^YES']
+# The same capture, as if N3 had restarted since. It may then have gaps, so the cause is open.
+- run: check --all leader-restarted-after-a-full-disk.tar.gz
+  edit: [{files: sql-loglet_workers.json, replace: '"gen_node_id":"N3:1"', with: '"gen_node_id":"N3:2"'}]
+  exit: [1]
+  says: ['N2 is running, but lacks log records', full or stalled, restored, lost power]
+  never: ['(has|have) lost', lost its]
+# The disk of N2 stalled for 20 s, and N2 was killed. Digests showed two copies of each record.
+- run: check leader-killed-with-a-stalled-disk.tar.gz
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="log-server-data-loss")': null}
+  never: [lost its older, DATA AT RISK]
+# Without fsync, N3 was down for 7 s, and then the sequencer N2 lost power. 75 records have one copy,
+# although N1 and N3 both report the full tails.
+- run: check power-cut-leaves-one-copy.tar.gz
+  exit: [1]
+  json: {'captures.0.findings.#(rule=="log-server-data-loss").severity': error}
+  says: [DATA AT RISK, N2]
+- run: whatif --without N1 power-cut-leaves-one-copy.tar.gz
+  exit: [1, 3]
+  never: ['(?m)^YES']
