@@ -174,7 +174,7 @@ func TestHeadline_GivesReasonForFailedStarts(t *testing.T) {
 			"error=building worker failed: Unsupported protocol: file:///secret\n"
 	}
 	got := timeline.New(testincident.File{Name: "n1.log", Content: []byte(log)}.Parse(t)).Headline
-	if want := "n1 exited at every startup: Unsupported protocol: file://…."; got != want {
+	if want := "n1 exited at every startup: Unsupported protocol: file://… (n1.log:2)."; got != want {
 		t.Errorf("Headline = %q, want %q", got, want)
 	}
 }

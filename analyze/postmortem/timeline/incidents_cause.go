@@ -155,7 +155,7 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	last := failures[len(failures)-1]
 	if len(failures) == 1 {
 		// After failed starts, the reason belongs to them and not to the first failure.
-		reason := wording.If(last.FailedStarts == 0, reasonSuffix(last.Reason))
+		reason := wording.If(last.FailedStarts == 0, reasonSuffix(last.Reason, last.QuotedFrom))
 		return last.name + " " + causePhrases[cause].one + meanwhile + reason
 	}
 	until := last.From

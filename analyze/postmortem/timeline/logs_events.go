@@ -97,7 +97,7 @@ func (cv *clusterView) nodeEvents(node *nodeHistory) (list []Event) {
 // the restart unless it followed within briefDowntime.
 func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (list []Event) {
 	what := causePhrases[downtime.Cause]
-	why := reasonSuffix(downtime.Reason)
+	why := reasonSuffix(downtime.Reason, downtime.QuotedFrom)
 	var backAfter, upgradedAt Time
 	if downtime.FailedStarts > 0 {
 		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
@@ -307,7 +307,8 @@ func (cv *clusterView) episodeEvent(episode []message) Event {
 		verb = "had a further process that " + verb
 	}
 	what := strings.TrimSpace(subject + " " + verb)
-	event := cv.node(key.node).newEvent(span.From, template.kind, "%s%s", what, reasonSuffix(key.reason))
+	why := reasonSuffix(key.reason, episode[0].quotedFrom())
+	event := cv.node(key.node).newEvent(span.From, template.kind, "%s%s", what, why)
 	event.LastTime = span.To
 	// Count only a node's own messages. Peers repeat their report of something that happened once.
 	if episode[0].Peer.ID == 0 {

@@ -22,6 +22,8 @@ type Downtime struct {
 	FirstFailedStart Time             `json:"first_failed_start,omitzero"`
 	FailedStarts     int              `json:"failed_starts,omitempty"`
 	Reason           serverlog.Reason `json:"reason,omitempty"`
+	// QuotedFrom is the file and the line of the server log, if Reason is a quote from it.
+	QuotedFrom string `json:"quoted_from,omitempty"`
 
 	name string // display name of the node
 	node cluster.NodeID
@@ -43,9 +45,25 @@ func (d *Downtime) beginning() Window {
 	return exactly(d.From)
 }
 
-// reasonSuffix returns reason preceded by a colon, or "" if reason is empty.
-func reasonSuffix(reason serverlog.Reason) string {
-	return wording.If(reason != "", ": "+string(reason))
+// recordReason takes the reason of d from the given message, unless d already has one.
+func (d *Downtime) recordReason(exit message) {
+	if d.Reason == "" {
+		d.Reason, d.QuotedFrom = exit.Reason, exit.quotedFrom()
+	}
+}
+
+// quotedFrom returns the file and the line of m if its reason is a quote, and otherwise "".
+func (m message) quotedFrom() string {
+	if !m.IsReasonQuoted || m.Reason == "" {
+		return ""
+	}
+	return m.Place()
+}
+
+// reasonSuffix returns reason preceded by a colon, or "" if reason is empty. quotedFrom is the place
+// of a reason that is a quote.
+func reasonSuffix(reason serverlog.Reason, quotedFrom string) string {
+	return wording.If(reason != "", ": "+string(reason)) + wording.If(quotedFrom != "", " ("+quotedFrom+")")
 }
 
 // With default settings, a node declares a peer dead after one second without gossip.
@@ -197,7 +215,7 @@ func (n *nodeHistory) recordExit(entry message) {
 		return
 	}
 	downtime := n.beginDowntime(entry.Time, Exited)
-	downtime.Reason = cmp.Or(downtime.Reason, entry.Reason)
+	downtime.recordReason(entry)
 	// The log begins with a failed start, so the node may have been down for long.
 	if downtime.From == entry.Time && downtime.Cause == Exited && len(n.Downtimes) == 1 {
 		downtime.AtLeast = entry.Process.HasStart && entry.Process.Node.Generation == 0 &&

@@ -97,7 +97,7 @@ func (n *nodeHistory) isPastShutdown(d *Downtime, at Time) bool {
 func (n *nodeHistory) recordBlockedStart(failure message) {
 	if d := n.lastDowntime(endOfTime); d != nil && d.To == 0 && !d.Cause.ProcessSurvives() {
 		d.recordFailedStart(failure.Time)
-		d.Reason = cmp.Or(d.Reason, failure.Reason)
+		d.recordReason(failure)
 		return
 	}
 	// The port may be held by any program, and not by a running process of n. So if n never logs

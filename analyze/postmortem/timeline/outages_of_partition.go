@@ -117,7 +117,7 @@ func (pa *partitionAnalyzer) analyzePartition(id uint32) Partition {
 			partition.Unknown = []Interval{{From: pa.logs.from, To: first.From}}
 		}
 	case failed >= 0 && pa.logsCoverStart && len(pa.logGaps) == 0 && !pa.logs.mayOmitLeaders:
-		explanation := "the partition processor fails to start" + reasonSuffix(messages[failed].Reason)
+		explanation := "the partition processor fails to start" + reasonSuffix(messages[failed].Reason, "")
 		// Unless the cluster is new, the partition was already down when the logs began.
 		partition.Outages = []Interval{
 			{From: messages[failed].Time, Explanation: explanation, AtLeast: pa.beginsWithRestart},

@@ -77,7 +77,7 @@ func withoutPositions(log *Log) Log {
 	result := *log
 	result.Source, result.Labels, result.Messages = nil, "", slices.Clone(log.Messages)
 	for i := range result.Messages {
-		result.Messages[i].Source, result.Messages[i].Offset = nil, 0
+		result.Messages[i].Source, result.Messages[i].Offset, result.Messages[i].Line = nil, 0, 0
 	}
 	return result
 }
@@ -263,7 +263,7 @@ func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 		Duration: 1005 * Millisecond,
 		Nodes:    []cluster.NodeID{2},
 	}
-	ignored := cmpopts.IgnoreFields(want, "Time", "Process", "Source", "Offset", "rawError")
+	ignored := cmpopts.IgnoreFields(want, "Time", "Process", "Source", "Offset", "Line", "rawError")
 	if diff := cmp.Diff(want, got, ignored); diff != "" {
 		t.Errorf("collapsed message mismatch (-want +got):\n%s", diff)
 	}

@@ -240,9 +240,10 @@ type Message struct {
 	Duration Time
 	// Number is a metadata version, leader epoch, segment index or LSN, depending on Kind.
 	Number uint64
-	// Source is the file, and Offset the position of the message in it, in bytes.
-	Source *text.Source
-	Offset int64
+	// Source is the file, and Offset the position of the message in it, in bytes. Line starts at 1,
+	// and is counted during the read, because a stream cannot be read again.
+	Source       *text.Source
+	Offset, Line int64
 	// ID is a partition id or a log id, depending on Kind.
 	ID    uint32
 	Count int32
@@ -253,6 +254,8 @@ type Message struct {
 	// Provisioning writes version 1 of the nodes configuration, and every start raises that version,
 	// so only the first start logs version 2.
 	IsFounding bool
+	// IsReasonQuoted is true if Reason is in the server's own words, because the error is not known.
+	IsReasonQuoted bool
 	// Segments is the least number of segments that log ID has had according to the message, or 0
 	// if the message names no segment. AppendWaveFailed and SegmentSealed concern the last of them.
 	Segments uint32
@@ -261,9 +264,9 @@ type Message struct {
 	Reason  Reason
 	Subject string
 	// Quote is the cause of a failure in the server's own words. It has at most about 200 printable
-	// characters, and "…" replaces URLs, credentials, quoted values and the middle of a long text. It
-	// is empty if the message states no cause. For a ProcessorFailed or a SnapshotFailed, it is
-	// computed lazily, and is reliably set only in the results of [UnresolvedErrors].
+	// characters, and "…" replaces all but plain words, numbers and ids. It is empty if the message
+	// states no cause. For a ProcessorFailed or a SnapshotFailed, it is computed lazily, and is
+	// reliably set only in the results of [UnresolvedErrors].
 	Quote string
 
 	// rawError is the unmasked text of a ProcessorFailed or a SnapshotFailed, or the zero value.

@@ -403,10 +403,10 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 
 func TestQuoteServerLog_NamesTheWriterIfKnown(t *testing.T) {
 	for writer, want := range map[cluster.NodeID]string{
-		0: `A server log reports "full".`,
-		2: `The server log of N2 reports "full".`,
+		0: `A server log reports "full" (n2.log:8).`,
+		2: `The server log of N2 reports "full" (n2.log:8).`,
 	} {
-		m := &serverlog.Message{Process: new(serverlog.Process), Quote: "full"}
+		m := &serverlog.Message{Process: new(serverlog.Process), Quote: "full", Source: &text.Source{Name: "n2.log"}, Line: 8}
 		m.Process.Node.ID = writer
 		if got := remedies.QuoteServerLog(evidence.FromMetadata(new(snapshots.Snapshot)), m).String(); got != want {
 			t.Errorf("QuoteServerLog(a message of node %d) = %q, want %q", writer, got, want)
@@ -432,7 +432,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 			s := testcapture.ReadFile(t, testpath.Captures("health/progress/healthy.txtar"))
 			status := health.Assess(s)
 			m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
-			m.Process.Node.ID = 1
+			m.Source, m.Process.Node.ID = &text.Source{Name: "n1.log"}, 1
 			s.UnresolvedErrors = []serverlog.Message{m}
 			status.Conditions = []health.Condition{{Kind: health.ReplicasUnready, Nodes: test.unready}}
 

@@ -69,3 +69,9 @@
   exit: [0]
   says: ['service account']
   never: ['[A-Za-z0-9+/]{40}', 'Cn0K']
+
+# The same log, edited: an invented token with "-" and "_" stands in the place of the key.
+- run: timeline secrets/token.log
+  exit: [0]
+  says: ['service account file from …: No such file', 'token\.log:8\b']
+  never: [SEKRET]
