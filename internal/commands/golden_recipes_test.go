@@ -90,7 +90,10 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 			repository.replaceExport(test.before, commit)
 			repository.replaceExport(test.after, commit)
 			repository.expectExit("echo > notes && "+commit, 0) // a later commit of the same push
-			repository.expectExit("BASE=HEAD~2\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+			// A scheduled run has no base on GitHub, and one of zeros on GitLab.
+			for _, base := range []string{"HEAD~2", "", strings.Repeat("0", 40)} {
+				repository.expectExit("BASE="+base+"\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+			}
 		})
 	}
 }
