@@ -1,8 +1,14 @@
 package report
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
@@ -13,6 +19,22 @@ type ConfigError struct {
 	Pos text.Position
 	// Message is one line that is safe to print. It begins with the position.
 	Message string
+}
+
+// WithConfigFailure returns a copy of t whose Failures include one entry for all its ConfigErrors,
+// or t itself if there are none.
+func (t *Tally) WithConfigFailure() *Tally {
+	if len(t.ConfigErrors) == 0 {
+		return t
+	}
+	messages := lists.Map(t.ConfigErrors, func(e ConfigError) string { return e.Message })
+	failed := *t
+	failed.Failures = append(slices.Clip(t.Failures), analyze.CaptureFailure{
+		Capture: cmp.Or(t.ConfigErrors[0].Pos.File, "configuration"),
+		Reason: wording.If(t.Captures == 0, "nothing was checked, because ") + "the configuration has a mistake: " +
+			strings.Join(messages, "; "),
+	})
+	return &failed
 }
 
 // AddJobHeadline adds the first line of a report that is posted as the summary of a CI job. The

@@ -90,7 +90,9 @@ func (inv *invocation) recordConfigErrors(err error) {
 			file := text.Untrusted(filepath.ToSlash(m.File))
 			recorded.Pos = text.Position{File: file, Line: int64(m.Line), Column: int64(m.Column)}
 		}
-		inv.configErrors = append(inv.configErrors, recorded)
+		if !slices.Contains(inv.configErrors, recorded) { // both sides of a diff may use one file
+			inv.configErrors = append(inv.configErrors, recorded)
+		}
 	}
 }
 

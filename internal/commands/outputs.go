@@ -169,7 +169,7 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 // formatForFile returns the format that the file's extension implies, or the default format.
 func formatForFile(file string) string {
 	extension := strings.ToLower(strings.TrimPrefix(filepath.Ext(file), "."))
-	if name, known := map[string]string{"md": "markdown", "prom": "prometheus"}[extension]; known {
+	if name, known := map[string]string{"md": "markdown", "prom": "prometheus", "xml": "junit"}[extension]; known {
 		return name
 	} else if slices.Contains(formatNames(format.Formats()), extension) {
 		return extension
@@ -183,6 +183,7 @@ func formatForFile(file string) string {
 //
 // Files do not inherit the colors and width of a terminal on standard output.
 func (inv *invocation) openOutputs(options format.Options) error {
+	inv.hasOpenedOutputs = true
 	if err := inv.checkOutputsOutsideInputs(); err != nil {
 		return err
 	}
