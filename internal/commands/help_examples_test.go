@@ -38,6 +38,7 @@ var exampleInputs = map[string]string{
 // which keeps a run of the capture script short.
 const twoDocumentsRestatectl = `#!/bin/sh
 if [ "$1" = --connect-timeout ]; then shift 4; fi
+if [ "$1" = --single-address ] && [ -n "$RESTATECTL_ADDRESS" ]; then exit 2; fi
 case $1 in --address | --single-address) shift 2 ;; esac
 case "$*" in
 --version) echo 'restatectl 1.8.1' ;;
@@ -112,7 +113,7 @@ func helpExamples(t *testing.T, file string) (examples []string) {
 }
 
 // exampleEnvironment returns environment variables whose PATH provides restate-lint, and a fake
-// restatectl and kubectl.
+// restatectl and kubectl. RESTATECTL_ADDRESS is set, as it is after a plan.
 func exampleEnvironment(t *testing.T) []string {
 	t.Helper()
 	must := func(path string, err error) string {
@@ -131,7 +132,7 @@ func exampleEnvironment(t *testing.T) []string {
 			t.Fatal(err)
 		}
 	}
-	return append(os.Environ(), "CI=", "PATH="+tools+":"+os.Getenv("PATH"),
+	return append(os.Environ(), "CI=", "RESTATECTL_ADDRESS=http://localhost:5122/", "PATH="+tools+":"+os.Getenv("PATH"),
 		"CAPTURE="+must(filepath.Abs(exampleCaptures+"healthy-3node-1.7.12")), "LOGS="+must(filepath.Abs(exampleLogs)))
 }
 

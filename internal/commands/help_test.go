@@ -36,7 +36,7 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 // Every flag that a help text mentions must exist, unless it belongs to another program.
 func TestHelp_MentionsOnlyExistingFlags(t *testing.T) {
 	mentioned := regexp.MustCompile(`--([a-z-]+)`)
-	otherPrograms := regexp.MustCompile(`(?m)^  (restatectl|kubectl) (\\\n|[^|\n])*|"aws [^"]*"`)
+	otherPrograms := regexp.MustCompile(`(?m)^  (env|kubectl) (\\\n|[^|\n])*|"aws [^"]*"`)
 	check := func(path []string, command *cli.Command) {
 		for _, match := range mentioned.FindAllStringSubmatch(otherPrograms.ReplaceAllString(command.UsageText, ""), -1) {
 			if _, exists := flagValues[match[1]]; !exists {

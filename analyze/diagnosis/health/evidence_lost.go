@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
@@ -340,7 +341,7 @@ func describeRequest(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 			"restatectl --address " + address + " sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case failed.Kind == evidence.StoreProbe:
 		return "the metadata request through " + failed.Through.String(),
-			"restatectl --single-address " + address + " metadata get --key nodes_config"
+			actions.WithoutAddressVariable + "restatectl --single-address " + address + " metadata get --key nodes_config"
 	}
 	recapture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
 	if failed.Reason == evidence.DownloadFailed {

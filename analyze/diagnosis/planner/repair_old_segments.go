@@ -55,7 +55,7 @@ func varyTrimmingNode(entry *definition, model *model, args *message.Args) messa
 	if len(admins) == 1 || !model.capture().Release().MayHave(cluster.SingleAddressOption) {
 		return nil
 	}
-	entry.command = WithoutAddressVariable + entry.command + " --single-address {}"
+	entry.command = actions.WithoutAddressVariable + entry.command + " --single-address {}"
 	if args.Text = model.route().admin; args.Text == anyHost {
 		return message.New(replaceHostInstruction)
 	}

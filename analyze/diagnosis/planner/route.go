@@ -17,11 +17,6 @@ import (
 // This file decides, once for a plan, to which nodes its restatectl commands go. Without an address,
 // restatectl connects to localhost, where an unrelated server may be running.
 
-// WithoutAddressVariable is the prefix for a restatectl command that uses --single-address. It
-// unsets RESTATECTL_ADDRESS, because restatectl 1.7.12 refuses that option while the variable is
-// set.
-const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
-
 const (
 	// anyHost is the address that a command gets if the capture shows no suitable node.
 	anyHost                = "http://HOST:5122"
@@ -100,7 +95,7 @@ func (r route) send(command message.Message) message.Message {
 	if !r.isMixed || !strings.HasPrefix(line, "restatectl ") || strings.Contains(line, "-address ") {
 		return command
 	}
-	return message.New(WithoutAddressVariable+"{} --single-address {}", line, r.admin)
+	return message.New(actions.WithoutAddressVariable+"{} --single-address {}", line, r.admin)
 }
 
 // quotedCommandPattern matches a restatectl command in a sentence, with its backticks.

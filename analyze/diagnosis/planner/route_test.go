@@ -119,7 +119,7 @@ func TestAddressed_NamesOneNode(t *testing.T) {
 		want string
 	}{
 		"a node is down":                 {firstAdminDown, "restatectl status --address " + addressOf(3)},
-		"another cluster has an address": {otherClusterAtN1, WithoutAddressVariable + "restatectl status --single-address " + addressOf(2)},
+		"another cluster has an address": {otherClusterAtN1, actions.WithoutAddressVariable + "restatectl status --single-address " + addressOf(2)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := Addressed(modelOf(t, test.fact, nil).status, statusCommand); got != test.want {

@@ -47,17 +47,11 @@ func (r *Report) question() string { return r.request.question(r.request.To, r.r
 // leading space.
 func (r Request) sharedFlags() string { return wording.If(r.RequireComplete, " --require-complete") }
 
-// pipeline returns a shell pipeline that takes a new capture through the same address as before,
-// and passes it to restate-lint. question is the subcommand to run, with its flags.
-func (r *Report) pipeline(question string) string {
-	return r.checked.CaptureCommand() + " | restate-lint " + question + " -"
-}
-
-// onNewCapture returns the pipeline that runs the given subcommand on a new capture, with the same
+// onNewCapture returns the command that runs the given subcommand on a new capture, with the same
 // --config or --no-config flag as the current run. It is for subcommands that read the
 // configuration file.
 func (r *Report) onNewCapture(question string) string {
-	return r.pipeline(wording.JoinNonEmpty(" ", question, r.request.Invocation.ConfigFlags))
+	return r.checked.OnNewCapture(wording.JoinNonEmpty(" ", question, r.request.Invocation.ConfigFlags))
 }
 
 // onThisCapture returns the command that runs the given subcommand on the same capture and

@@ -45,9 +45,9 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		}, {
 			Kind: actions.CaptureAgain,
 			Do: message.New(
-				"Capture again {}, and declare that the logs were trimmed past the last change of the rules.",
+				"Ask again {}, and declare that the logs were trimmed past the last change of the rules.",
 				e.report.checked.CapturePlace()),
-			Command: e.report.addCommand(e.report.pipeline(question), e.report.onNewCapture(question)),
+			Command: e.report.addCommand(e.report.checked.OnNewCapture(question), e.report.onNewCapture(question)),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.

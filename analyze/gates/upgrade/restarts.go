@@ -310,11 +310,12 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 func (e *evaluator) addRestartStep(target cluster.Release, restarts Restarts) {
 	ids := idsOf(restarts.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
-	gate := message.Verbatim(e.report.pipeline("whatif --without NODE" + e.request.sharedFlags()))
-	precaution := "wait for a YES from this command."
-	if !hasRedundancy { // the answer may never be yes
-		precaution = "check the downtime with this command, and let the replicas catch up. " +
-			planner.CatchUpInstruction
+	gate := message.Verbatim(e.report.checked.OnNewCapture("whatif --without NODE" + e.request.sharedFlags()))
+	precaution := "run this command " + e.report.checked.CapturePlace() + ", "
+	if hasRedundancy {
+		precaution += "and wait for a YES."
+	} else { // the answer may never be yes
+		precaution += "check the downtime, and let the replicas catch up. " + planner.CatchUpInstruction
 	}
 	var nodeList any = ids // the planner adds the names
 	ordering := ", one at a time and in this order. Before each, " + precaution

@@ -66,7 +66,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 		meaning: "The node is in the nodeset of a segment that is trimmed, but still listed. " +
 			"restatectl refuses to remove such a node. If it is already absent, its repair is unfinished.",
 		remedy: "Create snapshots and trim the log again, while clients send requests. " +
-			"Select the same node each time, with restatectl --single-address.",
+			"Repeat the command of the report, which selects the same node each time.",
 	},
 	BlockedBySequencer: {
 		meaning: "The node orders the writes of an open segment.",

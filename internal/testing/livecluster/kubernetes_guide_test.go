@@ -16,7 +16,7 @@ type recipe int
 // The recipes, in the order of the guide.
 const (
 	captureInPod recipe = iota
-	defineRestatectl
+	installPodTools
 	defineSetFunctions
 	definePodFunctions
 	saveLogs
@@ -41,6 +41,7 @@ const (
 	restartOutdated
 	turnOnRollouts
 	askBeforeScaleDown
+	scaleDown
 	holdRollout
 	checkHold
 	replacePods

@@ -87,7 +87,7 @@ func newStatefulSet(t testing.TB, how installation) *statefulSet {
 		t.Fatal(err)
 	}
 	s.chart = filepath.Join(here, "testdata", "chart")
-	s.must(`cp "$DOCS/rolling-restart.sh" . && kubectl --kubeconfig "$ORIGINAL" config view --flatten > "$KUBECONFIG"
+	s.must(`cp "$DOCS"/*.sh . && kubectl --kubeconfig "$ORIGINAL" config view --flatten > "$KUBECONFIG"
 		kubectl config set-context --current --namespace "$NAMESPACE" && kubectl create namespace "$NAMESPACE"`,
 		"DOCS="+filepath.Join(here, "../../../docs"), "ORIGINAL="+os.Getenv("KUBECONFIG"))
 	return s
@@ -163,7 +163,7 @@ func (s *statefulSet) connect(pods ...string) {
 // command returns the operator's shell for script, with more variables of the form NAME=VALUE. It stops
 // at the first command that fails. When ctx ends, the shell is killed with all its children.
 func (s *statefulSet) command(ctx context.Context, script string, variables ...string) *exec.Cmd {
-	lines := []string{s.recipes[defineRestatectl], s.recipes[defineSetFunctions], s.recipes[definePodFunctions], script}
+	lines := []string{s.recipes[installPodTools], s.recipes[defineSetFunctions], s.recipes[definePodFunctions], script}
 	shell := exec.CommandContext(ctx, s.shell, "-ec", strings.Join(lines, "\n"))
 	shell.Dir = s.op.dir
 	shell.Env = slices.Concat(os.Environ(), []string{

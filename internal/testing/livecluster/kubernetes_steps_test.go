@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/recording"
 )
 
@@ -24,7 +23,12 @@ func (s *statefulSet) capture() {
 
 // ask saves a new capture.tar while the client watches, and judges the answer of check.
 func (s *statefulSet) ask(expected recording.Expectation) *recording.Answer {
-	entry, began := &recording.Entry{Question: check, Expected: expected}, time.Now()
+	return s.askAbout(check, expected)
+}
+
+// askAbout is like ask, for any command.
+func (s *statefulSet) askAbout(question []string, expected recording.Expectation) *recording.Answer {
+	entry, began := &recording.Entry{Question: question, Expected: expected}, time.Now()
 	entry.Client, _ = s.op.ledger.watch(func() { s.capture() })
 	if s.op.wasSlow(began) && len(entry.Client.Unavailable) > 0 {
 		s.t.Fatal("the client timed out, and a control request was slow too")
@@ -67,7 +71,7 @@ func (s *statefulSet) take(step recording.Step) {
 	case step.Action == actions.TrimLogs:
 		s.op.Eventually("trim the logs", func() error {
 			s.op.writeRounds(2)
-			err := s.runPrinted(step.Command)
+			err := s.runPrinted(step)
 			time.Sleep(2 * time.Second) // the chain is shortened in the background
 			if !s.op.isTrimmed(step) {
 				return errors.Join(errors.New("old segments are left"), err)
@@ -75,13 +79,14 @@ func (s *statefulSet) take(step recording.Step) {
 			return nil
 		})
 	case step.HasChangingCommand():
-		s.op.within(commandPatience, "change the cluster", func() error { return s.runPrinted(step.Command) })
+		s.op.within(commandPatience, "change the cluster", func() error { return s.runPrinted(step) })
 	}
 }
 
-// runPrinted runs the command of a step. It returns errRefused if the command fails or prints an error.
-func (s *statefulSet) runPrinted(command string) error {
-	command = strings.TrimPrefix(command, planner.WithoutAddressVariable) // as the guide says
+// runPrinted runs the command of a step, after the line of its plan that sets the address. It returns
+// errRefused if the command fails or prints an error.
+func (s *statefulSet) runPrinted(step recording.Step) error {
+	command := step.CommandWithSetup()
 	output, err := s.run("exec 2>&1\n" + command)
 	if err != nil || strings.Contains(output, "ERROR") {
 		return fmt.Errorf("%w: %s: %s", errRefused, command, output)

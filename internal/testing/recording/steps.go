@@ -79,7 +79,7 @@ func (s Step) HasChangingCommand() bool {
 
 // CommandForAnyNode returns the command of the step without the parts that select one node.
 func (s Step) CommandForAnyNode() string {
-	command, selectsNode := strings.CutPrefix(s.Command, planner.WithoutAddressVariable)
+	command, selectsNode := strings.CutPrefix(s.Command, actions.WithoutAddressVariable)
 	if selectsNode {
 		command, _, _ = strings.Cut(command, " --single-address ")
 	} else if s.Action == actions.RemoveNodes || s.Action == actions.ProvisionCluster { // in older recordings

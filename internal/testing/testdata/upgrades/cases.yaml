@@ -290,15 +290,15 @@
     - '\nChanges in behavior\n'
 
 # Before and during a rolling upgrade from 1.7.12 that lost no write. Nothing on which safety depends
-# needs --all, and the commands for a new capture keep its address.
+# needs --all, and a new capture is taken like this one.
 - run: upgrade --to 1.8.1 rolling-from-1.7.12/full.tar.gz
   exit: [0]
   says:
     - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*experimental-enable-vqueues.*#6061.*#5587.*Back up.*/cluster-health'
-    - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint whatif --without NODE -\n'
-    - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
+    - '(?s)taken in the same way.*restate-lint whatif --without NODE NEW-CAPTURE\n'
+    - 'restate-lint upgrade --to 1\.8\.1 NEW-CAPTURE\n'
     - '--all adds .*2 changes in behavior'
-  never: [CAPTURE, 'full\.tar', preflight-signal-recording, sys_vqueues]
+  never: [' CAPTURE', 'full\.tar', preflight-signal-recording, sys_vqueues]
 - run: upgrade --to 1.8.1 --all rolling-from-1.7.12/full.tar.gz
   exit: [0]
   says:
