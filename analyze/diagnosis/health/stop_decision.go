@@ -76,6 +76,9 @@ const (
 	// to start again. This is not a Prohibition: the node may be stopped permanently, or be restarted
 	// once the cause is fixed.
 	CannotRestart Obstacle = "cannot-restart"
+	// NoLiveState means that nothing in the capture speaks against the change, but that it lacks live
+	// state. See Status.NeedsLiveState.
+	NoLiveState Obstacle = "no-live-state"
 	// IncompleteCheck means that the caller requires a complete check, and that something could not be
 	// checked.
 	IncompleteCheck Obstacle = "incomplete"
@@ -99,6 +102,9 @@ type StopContext struct {
 	IsUnchecked   bool // the nodesets of the capture could not be checked, or a rule did not run
 	IsAbsent      bool // one of the nodes is not registered
 	IsUnstartable bool // one of the nodes is running, but would fail to start again
+	// NeedsLiveState is Status.NeedsLiveState for a gate. It is false for a mere prediction, such as
+	// the fault tolerance.
+	NeedsLiveState bool
 }
 
 // LossWithout returns the parts of the cluster that would become unavailable if the given nodes
@@ -278,11 +284,12 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
 	// CannotRestart tells the operator that a permanent stop is safe, so this row must come after
-	// every row that answers Undecided. Only the next row may follow it, because whatif does not
-	// call the permanent stop safe while that row applies.
+	// every row that answers Undecided. Only the next two rows may follow it, because whatif does not
+	// call the permanent stop safe while one of them applies.
 	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
 	{GroundUnconnectedNodes, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.Has(NodesUnconnected) }, causedBy(NodesUnconnected)},
+	{GroundNoLiveState, Undecided, NoLiveState, func(s *proposedStop) bool { return s.StopContext.NeedsLiveState }, nil},
 
 	// The last two rows never decide the answer: whenever they give a reason, an earlier row has
 	// already shown that waiting cannot lead to Yes. They complete the list of reasons for

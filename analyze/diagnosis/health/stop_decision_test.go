@@ -43,6 +43,9 @@ func TestDecide_Decisions(t *testing.T) {
 	}{
 		{"healthy", func(*question) {}, Yes, ""},
 		{"node down", has(NodesDown), Yes, ""},
+		{"no live state", func(q *question) { q.StopContext.NeedsLiveState = true }, Undecided, NoLiveState},
+		{"no live state, and the node cannot restart",
+			func(q *question) { q.StopContext.NeedsLiveState, q.IsUnstartable = true, true }, No, CannotRestart},
 		{"node absent", func(q *question) { q.StopContext.IsAbsent = true }, Undecided, AbsentNode},
 		{"store defective", defective, No, StoreDefect},
 		{"outage", has(PartitionsUnavailable), No, CurrentOutage},

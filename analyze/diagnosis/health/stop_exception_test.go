@@ -86,6 +86,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundSharedAddress:       {func(r *repairRestart) { r.status.AddressSharers = ids{3, 4} }, blocks},
 		GroundUnchecked:           {func(r *repairRestart) { r.context.IsUnchecked = true }, blocks},
 		GroundAbsentNode:          {func(r *repairRestart) { r.context.IsAbsent = true }, blocks},
+		GroundNoLiveState:         {func(r *repairRestart) { r.context.NeedsLiveState = true }, blocks},
 		GroundCannotRestart:       {func(r *repairRestart) { r.context.IsUnstartable = true }, blocks},
 		GroundUnobservedReplicas:  {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
 		GroundIngressTimeouts: {func(r *repairRestart) {

@@ -64,6 +64,20 @@ func (r *Report) onThisCapture(question string) string {
 	return "restate-lint " + question + " " + r.request.Invocation.Arguments
 }
 
+// askAgain is like onThisCapture, for a question to the upgrade command. It keeps --assume-healthy
+// for the same files, but not for a new capture, which has to show live state.
+func (r *Report) askAgain(question string) string {
+	if r.request.Invocation.Arguments == "" {
+		return r.onNewCapture(question)
+	}
+	return r.onThisCapture(r.assuming(question))
+}
+
+// assuming appends --assume-healthy to question if the current run has that flag.
+func (r *Report) assuming(question string) string {
+	return question + wording.If(r.checked.Capture.AssumeHealthy, " --assume-healthy")
+}
+
 // A stepCommand holds two forms of the command of a step. The portable form contains no local
 // paths, and is stored in Report.Steps. The printed form may contain paths, and replaces the
 // portable form in the text report.

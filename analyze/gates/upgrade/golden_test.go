@@ -59,6 +59,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 	places, known := make(map[string]string), compat.KnownReleases()
 	for _, s := range all {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
+		s.AssumeHealthy = true // so that the exports show their plans too
 		diagnosis := health.Assess(s)
 		for i, release := range known {
 			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {

@@ -206,21 +206,28 @@ func TestPrintable_GoStatesProhibitionsOfCheck(t *testing.T) {
 	}
 }
 
-// A "go" on an export leaves out its steps, unless the restarts have a warning.
+// The report on an export leaves out the restarts, but never their warning.
 func TestPrintable_GoOnExportStatesWarningOfRestarts(t *testing.T) {
 	capture := given.Cluster(t, given.OnlyMetadata, given.OpenSegment(cluster.Replication{Node: 3}, 1, 2, 3),
 		given.Storage("read-only", 4, 5))
-	report, err := Evaluate("test", capture, []*lint.Rule{}, Request{To: compat.Release(7, 14)})
-	if err != nil {
-		t.Fatal(err)
+	evaluate := func(assumeHealthy bool) *Report {
+		capture.AssumeHealthy = assumeHealthy
+		report, err := Evaluate("test", capture, []*lint.Rule{}, Request{To: compat.Release(7, 14)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return report
 	}
+	report := evaluate(true)
 	assertVerdict(t, report, VerdictGo)
 	restart := report.Steps[len(report.Steps)-2]
 	if restart.Warning == nil {
 		t.Fatalf("the step %v has no warning, want one of downtime", restart.Do)
 	}
-	if text := unwrappedText(report); !strings.Contains(text, fmt.Sprint(restart.Warning)) {
-		t.Errorf("the text lacks the warning %q:\n%s", restart.Warning, text)
+	for _, text := range []string{unwrappedText(report), unwrappedText(evaluate(false))} {
+		if !strings.Contains(text, fmt.Sprint(restart.Warning)) {
+			t.Errorf("the text lacks the warning %q:\n%s", restart.Warning, text)
+		}
 	}
 }
 

@@ -1,19 +1,17 @@
 package upgrade
 
 import (
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/wording"
 )
 
-// addProcedure adds the body of a report whose verdict is "go": what the operator must not do, the
-// downtime, whether the change can be undone, and the steps. It returns a noun phrase for each part
-// that it left out because ShowAll is not set.
+// addProcedure adds the body of a report for which isUnblocked is true: what the operator must not
+// do, the downtime, whether the change can be undone, and the steps. It returns a noun phrase for
+// each part that it left out because ShowAll is not set.
 func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	if result.lacksLiveState() {
-		p.AddLine("Metadata does not show whether all nodes are up, nor which features, options, old SDKs and known ",
-			"faults matter. Run this ", result.checked.CapturePlace(),
-			wording.If(!result.isComplete(), " before any restart"), ":")
-		p.AddIndented(itemIndent, page.Code.Span(result.onNewCapture(result.question()))).NoWrap = true
+		addLiveStateRequest(p, result)
 	}
 	if result.hasMigrated() {
 		p.AddLine("The prohibitions of the upgrade have ended: you may edit state and use scopes.")
@@ -21,7 +19,7 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	addMeanwhile(p, result)
 	if result.SaferRelease != "" && (result.targetLosesWrites || p.ShowAll) {
 		addHead(p, "Safer:", result.SaferRelease, " For the safer route, run:")
-		p.AddIndented(headLabelWidth+3, page.Code.Span(result.onThisCapture(result.saferQuestion))).NoWrap = true
+		p.AddIndented(headLabelWidth+3, page.Code.Span(result.askAgain(result.saferQuestion))).NoWrap = true
 	}
 	for _, item := range result.ofClass(Warning) {
 		if item.downtime != "" {
@@ -42,6 +40,21 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 		omitted = append(omitted, "a restart script")
 	}
 	return omitted
+}
+
+// addLiveStateRequest says what the capture lacks, and gives the command that asks again on a full
+// capture.
+func addLiveStateRequest(p *page.Page, result *Report) {
+	missing := result.checked.Health.MissingLiveState()
+	run := "Run this " + result.checked.CapturePlace() + wording.If(!result.isComplete(), " before any restart") + ":"
+	if result.lacksOnlyLiveState() { // the headline omits the cluster name
+		p.AddLine("The capture", wording.If(result.ClusterName != "", " of "+result.ClusterName.String()),
+			" does not show ", missing, ". ", diagnosis.AssumeHealthyHint, " ", run)
+	} else {
+		p.AddLine("The capture does not show ", missing,
+			", nor which features, options, old SDKs and known faults matter. ", run)
+	}
+	p.AddIndented(itemIndent, page.Code.Span(result.onNewCapture(result.question()))).NoWrap = true
 }
 
 // addFaultsAndWarnings adds the known faults, and the warnings that the report does not already

@@ -74,7 +74,7 @@ func (r *Report) decision() []string {
 	if before == nil && end > 0 {
 		before = r.Steps[:end] // the plan begins with the backup
 	}
-	if len(before) > 0 && r.Verdict == VerdictGo {
+	if len(before) > 0 && r.isUnblocked() {
 		lines = append(lines, "Before: "+formatParagraph(before))
 	}
 	return lines

@@ -38,6 +38,7 @@ func snapshotOf(t testing.TB, files map[string]string) *evidence.Capture {
 	if err != nil {
 		t.Fatal(err)
 	}
+	snapshot.AssumeHealthy = true // most cases are about releases, and have only metadata
 	return snapshot
 }
 

@@ -39,7 +39,9 @@ func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			replication := cluster.Replication{Node: test.copies}
-			r := must(whatif.NewReplicationReport("1", must(load.Open(healthyCapture)), invariant.IdleRules(), replication, nil))
+			capture := must(load.Open(healthyCapture))
+			capture.AssumeHealthy = true
+			r := must(whatif.NewReplicationReport("1", capture, invariant.IdleRules(), replication, nil))
 			if test.change != nil {
 				test.change(r)
 			}

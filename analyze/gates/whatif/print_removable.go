@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
@@ -21,11 +22,16 @@ var removalVerdictStyles = map[RemovalVerdict]page.Style{
 // each node, and otherwise each node's blockers and steps.
 func PrintableRemoval(result *RemovalReport, brief bool) page.Answer {
 	return page.NewAnswer(result, func(p *page.Page, result *RemovalReport) {
+		undecided := result.Undecided
 		if brief {
 			p.AddLine(summarizeRemovals(result.Nodes))
 		} else {
 			answer, reason := result.Decide()
 			diagnosis.AddGateAnswer(p, answer, reason)
+			if answer == health.Undecided && result.lacksOnlyLiveState {
+				diagnosis.AddLiveStateRequest(p, result.Status)
+				undecided = nil // that line says the same
+			}
 		}
 		if diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Forbidden() != "" {
 			p.AddBlankLine()
@@ -41,7 +47,7 @@ func PrintableRemoval(result *RemovalReport, brief bool) page.Answer {
 		} else {
 			addRemovalDetails(p, result)
 		}
-		report.AddUndecidedParts(p, result.Undecided)
+		report.AddUndecidedParts(p, undecided)
 		ids := lists.Map(result.Nodes, func(n NodeRemoval) cluster.NodeID { return n.Node })
 		diagnosis.AddGateFooter(p, &result.Header, result.Gaps, ids)
 	}).WithJSON(func() any { return removalJSON(result) })
@@ -171,11 +177,12 @@ func describeNodeEntry(removal *NodeRemoval) string {
 
 // isRestatectlOutcomeNews reports whether it is worth printing what `restatectl nodes remove` would
 // do. It is not if the removal is blocked and restatectl would refuse it too, or if the node was
-// removed too early.
+// removed too early. Beside an unknown verdict, "would accept" would read like a permission.
 func isRestatectlOutcomeNews(removal *NodeRemoval) bool {
 	accepts := removal.Restatectl.Accepts
 	refusesToo := removal.Verdict == RemovalBlocked && accepts != nil && !*accepts
-	return removal.Verdict != RemovedTooEarly && !refusesToo
+	invites := removal.Verdict == RemovalUndecided && accepts != nil && *accepts && removal.Class == cluster.Registered
+	return removal.Verdict != RemovedTooEarly && !refusesToo && !invites
 }
 
 func addBlockers(p *page.Page, title string, blockers []Blocker) {

@@ -55,9 +55,12 @@ type RemovalReport struct {
 	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two of
 	// them are registered or still referenced.
 	JointRemoval *JointRemoval `json:"-"`
-	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
-	Undecided []analyze.UndecidedPart `json:"undecided"`
-	Gaps      []analyze.ListedGap     `json:"gaps"`
+	// Undecided lists the checks that lacked evidence. If there are any, no registered node is
+	// RemovalSafe.
+	Undecided analyze.UndecidedParts `json:"undecided"`
+	Gaps      []analyze.ListedGap    `json:"gaps"`
+
+	lacksOnlyLiveState bool // Undecided has only the entry of requireLiveState
 }
 
 // A NodeRemoval is the verdict on removing one node, with its blockers and steps.
@@ -149,15 +152,26 @@ func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *Remova
 	if len(r.checked.Prohibitions.Stated()) == 0 {
 		current = diagnosis.StatusVerdict(r.status)
 	}
-	return &RemovalReport{
+	nodes := lists.Map(ids, r.evaluateNode)
+	report := &RemovalReport{
 		Header:       analyze.NewHeader(version, r.capture.Snapshot),
 		Status:       r.status,
 		Current:      current,
 		Prohibitions: r.checked.Prohibitions.Against(ids...).Stated(),
-		Nodes:        lists.Map(ids, r.evaluateNode),
+		Nodes:        nodes,
 		Undecided:    r.undecided,
 		Gaps:         analyze.ListGaps(r.capture.Snapshot),
 	}
+	if r.needsLiveState {
+		report.requireLiveState()
+	}
+	return report
+}
+
+// requireLiveState records that the answer cannot be yes, because the capture lacks live state.
+func (r *RemovalReport) requireLiveState() {
+	r.lacksOnlyLiveState = len(r.Undecided) == 0
+	r.Undecided.Add("live state", "the capture does not show "+r.Status.MissingLiveState())
 }
 
 // surveyRemovals returns the report on all nodes of the cluster. Each node is evaluated as if it
@@ -273,7 +287,7 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	case !registered && refs.IsInUse():
 		removal.Verdict = RemovedTooEarly
 	default:
-		removal.Verdict = r.verdictFor(blockers)
+		removal.Verdict = r.verdictFor(id, blockers)
 	}
 	return removal
 }
@@ -300,12 +314,17 @@ func (r *removalChecker) addSteps(removal *NodeRemoval) {
 	}
 }
 
-// verdictFor returns the verdict on a change that has the given blockers.
-func (r *removalChecker) verdictFor(blockers []Blocker) RemovalVerdict {
+// verdictFor returns the verdict on a change to the given node that has the given blockers. If only
+// live state is missing for RemovalSafe, it sets r.needsLiveState. A node that has already left
+// needs none, because its verdict allows nothing.
+func (r *removalChecker) verdictFor(id cluster.NodeID, blockers []Blocker) RemovalVerdict {
 	switch {
 	case len(blockers) > 0:
 		return RemovalBlocked
 	case len(r.undecided) > 0, r.budget.IsSpent():
+		return RemovalUndecided
+	case r.status.NeedsLiveState() && r.capture.Nodes.Class(id) == cluster.Registered:
+		r.needsLiveState = true
 		return RemovalUndecided
 	}
 	return RemovalSafe

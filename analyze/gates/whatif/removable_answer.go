@@ -40,7 +40,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.No, "the cluster still depends on " + nameServers(r.Status, nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
 		return health.No, "the cluster cannot do without all of " + nameServers(r.Status, r.JointRemoval.Nodes...) + "."
-	case len(nodes[RemovalUndecided]) > 0:
+	case len(nodes[RemovalUndecided]) > 0 && !r.lacksOnlyLiveState:
 		undecided := wording.JoinOr(nodes[RemovalUndecided])
 		return health.Undecided, "the capture does not show whether the cluster depends on " + undecided + "."
 	// a node that no StatefulSet names may belong to one that the change deletes
@@ -48,6 +48,8 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.Undecided, "the manifest does not show what would become of every node."
 	case removesNodes && r.Status.Inconclusive, unchecked != nil:
 		return health.Undecided, "the capture is incomplete."
+	case r.lacksOnlyLiveState:
+		return health.Undecided, "nothing in the metadata blocks the change."
 	case !removesNodes && len(r.Undecided) > 0:
 		return health.Undecided, "a part of the cluster was not checked."
 	case !removesNodes:

@@ -84,6 +84,8 @@ type removalChecker struct {
 	canSimulate bool
 	// needsDeadNodes is true once recordNeededDeadNodes has added its reason to undecided.
 	needsDeadNodes bool
+	// needsLiveState is true once a verdict is RemovalUndecided only for lack of live state.
+	needsLiveState bool
 }
 
 type blockerSummaries []Blocker

@@ -29,12 +29,16 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	}
 	all, leaving := nodesOf(removals)
 	isBlocked := len(joint) > 0 || !lists.All(removals, isSafe)
-	ending := r.stopAndRemoveActions(leaving)
+	ending := r.afterAddressCheck(r.stopAndRemoveActions(leaving))
 	if isBlocked { // a node that is ready waits for the others
 		ending = recheckActions(all, leaving)
 	}
+	noDrains := make([]remedies.Goal, len(removals))
+	hasBlockers := func(removal *NodeRemoval) bool { return len(removal.Blockers) > 0 }
+	if r.needsLiveState && len(joint) == 0 && !slices.ContainsFunc(removals, hasBlockers) { // only ask again
+		return r.distributeSteps(removals, nil, r.afterAddressCheck(ending), noDrains)
+	}
 	if isBlocked && r.needsRepairBeforeDrain(all, leaving) {
-		noDrains := make([]remedies.Goal, len(removals))
 		return r.distributeSteps(removals, planner.Goals(r.status), ending, noDrains)
 	}
 
@@ -85,9 +89,13 @@ func (r *removalChecker) repositoryActions(leaving diagnosis.NodeList, goals []r
 // stopAndRemoveActions returns the last actions of a safe removal.
 func (r *removalChecker) stopAndRemoveActions(leaving diagnosis.NodeList) actions.List {
 	running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
-	list := slices.Concat(
+	return slices.Concat(
 		actions.StopNodes.UnlessEmpty(message.Nodes(running...)),
 		actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...)))
+}
+
+// afterAddressCheck makes the result of addressCheck a precondition of the first action in list.
+func (r *removalChecker) afterAddressCheck(list actions.List) actions.List {
 	if check := r.addressCheck(); check != nil && len(list) > 0 {
 		list[0].Preconditions = actions.Instructions{{Text: check}}
 	}

@@ -98,6 +98,9 @@ func NewScaleDownReport(
 	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
 	if len(affected) == 0 && isChecked { // no node is affected, so missing evidence does not matter
 		report.Undecided = []analyze.UndecidedPart{}
+		if checker.status.NeedsLiveState() { // except that live state may forbid the restarts
+			report.requireLiveState()
+		}
 	}
 	report.Manifest = &match
 	report.Prohibitions = checker.checked.Prohibitions // a new manifest may restart any node
@@ -146,7 +149,7 @@ func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
 				r.addLastRunningBlocker(&blockers, role, lists.SortedUnion(match.Dropped, match.nodesLosing(role)))
 			}
 		}
-		loss.Verdict = r.verdictFor(blockers)
+		loss.Verdict = r.verdictFor(loss.Node, blockers)
 		loss.Blockers = analyze.OrEmpty(blockers)
 	}
 }

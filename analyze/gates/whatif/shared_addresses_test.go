@@ -30,7 +30,7 @@ func TestWhatIf_SharedAddress_Decisions(t *testing.T) {
 		"live state shows which is down": {given.All(drained(5), given.SameAddress(4, 5), given.Down(5)), health.Yes},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := NewWhatIf("", given.Cluster(t, row.fact), invariant.IdleRules(), []string{"N3"})
+			got, err := NewWhatIf("", given.Cluster(t, given.AssumedHealthy, row.fact), invariant.IdleRules(), []string{"N3"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -54,7 +54,7 @@ func TestRemoval_SharedAddress_Decisions(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			report := reportOnRemoving(t, given.All(given.OnlyMetadata, row.fact), "N5")
+			report := reportOnRemoving(t, given.All(given.OnlyMetadata, given.AssumedHealthy, row.fact), "N5")
 			if got, reason := report.Decide(); got != row.want {
 				t.Errorf("Decide() = %s (%s), want %s; undecided: %v", got, reason, row.want, report.Undecided)
 			}

@@ -113,6 +113,9 @@ func (c *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *evidence.Capt
 	if err != nil && !slices.ContainsFunc(c.nodes, func(n syntheticNode) bool { return n.unreadable }) {
 		t.Fatal(err)
 	}
+	if s != nil {
+		s.AssumeHealthy = true // a synthetic cluster has only metadata
+	}
 	return s
 }
 

@@ -63,6 +63,21 @@ func (n captureNote) isResult(result *diagnosis.Result) bool {
 	return result.Health.Service == health.Outage || result.Health.Service == health.ServiceUnknown
 }
 
+// isAllClearMisleading reports whether the verdict on the cluster is an all-clear although a gate
+// does not allow the change. That verdict would read like a permission.
+func isAllClearMisleading(result *diagnosis.Result) bool {
+	return result.Decision != nil && result.Verdict.Severity == 0 && result.Outcome.State != outcome.Passed
+}
+
+// statusText returns the verdict on the cluster's status, or the answer of the gate in place of a
+// misleading all-clear.
+func statusText(result *diagnosis.Result) string {
+	if isAllClearMisleading(result) {
+		return result.Decision[0]
+	}
+	return result.Verdict.WithCaveats()
+}
+
 // captureNotes returns what CI formats report about a capture apart from its findings. The first
 // note is the verdict on the cluster's status. The following ones cover the decision of a gate, why
 // the capture failed or was not checked (see outcomeNotes), crashed rules, missing or unreadable
@@ -74,7 +89,7 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 		severity = max(severity, lint.Note)
 	}
 	legend := report.Legend(page.Options{}, result.NodeNames, report.InvolvedNodes(&result.Result))
-	verdict := appendStep(result.Verdict.WithCaveats(), wording.If(result.Verdict.Severity > 0, legend))
+	verdict := appendStep(statusText(result), wording.If(result.Verdict.Severity > 0, legend))
 	notes := []captureNote{{kind: statusNote, fingerprint: "health", name: "health", severity: severity, text: verdict}}
 	if result.Decision != nil {
 		notes = append(notes, captureNote{

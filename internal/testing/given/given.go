@@ -101,6 +101,9 @@ func Without(names ...string) Fact {
 // OnlyMetadata leaves the live state out of the capture.
 var OnlyMetadata = Without(ReplicasFile, LivenessFile)
 
+// AssumedHealthy lets the gates answer without live state, as --assume-healthy does.
+var AssumedHealthy = Capture(func(c *evidence.Capture) { c.AssumeHealthy = true })
+
 // entry returns the entry of a node in the nodes configuration, which is the JSON array [id, node].
 func (d *draft) entry(id int) []any {
 	return d.files[NodesFile].(object)["nodes"].([]any)[id-1].([]any)

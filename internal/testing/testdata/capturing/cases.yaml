@@ -41,7 +41,7 @@
     answer: 'no'
     obstacle: predicted-outage
 
-- run: whatif --without n1 nodes-not-asked/exports.tar.gz
+- run: whatif --assume-healthy --without n1 nodes-not-asked/exports.tar.gz
   exit: [0]
   json:
     answer: 'yes'

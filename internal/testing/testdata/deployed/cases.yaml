@@ -27,7 +27,7 @@
   edit: [{files: '*.toml', replace: '0\.0\.0\.0', with: '[::]'}]
   exit: [0]
   json: {'findings.#(gate=="ipv6-advertised")': null}
-- run: upgrade --to 1.7.12 captures.tar.zst/ipv6/before/metadata
+- run: upgrade --assume-healthy --to 1.7.12 captures.tar.zst/ipv6/before/metadata
   exit: [0]
   json: {'findings.#(gate=="ipv6-advertised").class': undecided}
 - run: check captures.tar.zst/ipv6/first
@@ -64,7 +64,7 @@
 - run: upgrade --rollback-to 1.7.2 --uses none captures.tar.zst/tls/export
   exit: [1]
   json: {'findings.#(gate=="tls").class': blocker}
-- run: upgrade --rollback-to 1.7.4 --uses none captures.tar.zst/tls/export
+- run: upgrade --assume-healthy --rollback-to 1.7.4 --uses none captures.tar.zst/tls/export
   exit: [0]
 - run: upgrade --rollback-to 1.6.2 --uses none captures.tar.zst/tls/socket
   exit: [1]

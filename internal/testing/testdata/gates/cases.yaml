@@ -130,7 +130,7 @@
   exit: [1]
 
 # Exported during a lasting outage, which had left all logs sealed.
-- run: upgrade --to 1.8.2 sealed-export.tar.gz
+- run: upgrade --assume-healthy --to 1.8.2 sealed-export.tar.gz
   exit: [0]
   says: ['^.*\nLogs 0-3 are not writable in this export', 'check a full capture']
 

@@ -7,6 +7,20 @@
   exit: [0]
   says: ['config\s+set\s+--log-replication']
 
+# The documents of the same capture do not show that N3 is down.
+- run: whatif --without N1 one-node-killed/down.tar.gz/capture/metadata
+  exit: [3]
+  json: {answer: unknown, obstacle: no-live-state}
+- run: upgrade --to 1.8 one-node-killed/down.tar.gz/capture/metadata
+  exit: [3]
+  json: {verdict: unknown, 'findings.#(class=="unknown")#.gate': [no-live-state]}
+  says: ['\AUNKNOWN: nothing in the metadata blocks the upgrade to [\d.]+\n', 'Meanwhile:', 'Downtime:', 'Back up', 'Rollback:']
+- {run: whatif --assume-healthy --without N1 one-node-killed/down.tar.gz, exit: [1]}
+- {run: upgrade --assume-healthy --to 1.8 one-node-killed/down.tar.gz, exit: [1]}
+# The metadata shows that N4 was removed too early.
+- {run: upgrade --to 1.8 ../exports/removed-node-1.7.12/4-tombstone, exit: [1], says: [N4]}
+- {run: upgrade --assume-healthy --to 1.8 ../exports/removed-node-1.7.12/4-tombstone, exit: [1], says: [N4]}
+
 # Three healthy nodes with two copies, on Restate 1.7.12.
 - run: whatif --replication 1 three-nodes-two-copies/capture.tar.gz
   exit: [0, 1]
@@ -54,7 +68,7 @@
   exit: [0]
   says: ['N4']
   never: ['OUTAGE']
-- run: whatif --without 3 log-server-left-without-roles/before-export.tar.gz
+- run: whatif --assume-healthy --without 3 log-server-left-without-roles/before-export.tar.gz
   exit: [0]
   says: ['(?m)^YES']
 - run: diff log-server-left-without-roles/before-export.tar.gz log-server-left-without-roles/one-left-export.tar.gz
@@ -189,7 +203,7 @@
   exit: [1]
   json: {answer: 'no', loss.partitions: [0, 1, 2, 3]}
   says: [no node with the worker role]
-- run: whatif --without N5 two-workers.tar.gz
+- run: whatif --assume-healthy --without N5 two-workers.tar.gz
   exit: [0]
   says: ['Not checked: whether other nodes can take over the partitions']
 
@@ -199,7 +213,7 @@
     - {files: nodes_config.json, replace: '("name": "n[56]",\s*"roles": )\[[^\]]*\]', with: '$1["worker"]'}
   exit: [1]
   json: {answer: 'no', loss.partitions: [0, 1, 2, 3]}
-- run: upgrade --to 1.8.2 two-workers.tar.gz
+- run: upgrade --assume-healthy --to 1.8.2 two-workers.tar.gz
   edit: *one-ingress
   exit: [0, 1]
   says: ['Restarting N1 stops all partitions|While N1 restarts, partitions 0-3 are unavailable']

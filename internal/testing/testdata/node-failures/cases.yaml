@@ -99,7 +99,7 @@
   exit: [3]
   says: [Losing 1 node may cause an outage, N2 unknown unknown, shares its address]
   never: [degraded]
-- run: whatif --without b replaced-at-its-address.txtar/before
+- run: whatif --assume-healthy --without b replaced-at-its-address.txtar/before
   exit: [0]
 - run: check replaced-at-its-address.txtar/replaced
   exit: [1]

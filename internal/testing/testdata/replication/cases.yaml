@@ -14,7 +14,7 @@
   never: ['logs\s+reconfigure', '(?i)nodeset[\s-]+size']
 - run: whatif --without N3 lone-member-of-a-zone/one-server.tar.gz
   exit: [1]
-- run: whatif --without N4 lone-member-of-a-zone/size-4.tar.gz
+- run: whatif --assume-healthy --without N4 lone-member-of-a-zone/size-4.tar.gz
   exit: [0]
 
 # A sealed nodeset was stored as ["N1","N3","N4"]. Restate 1.8.1 kept the older document, and a partition was
@@ -211,7 +211,7 @@
 
 # The export has no partition table, so the partition replication may be "everywhere", which the
 # command for the logs would replace.
-- run: whatif --replication 2 log-and-partition-values-differ/one-copy.tar.gz
+- run: whatif --assume-healthy --replication 2 log-and-partition-values-differ/one-copy.tar.gz
   exit: [0]
   says: ['`everywhere` \(\*\) into the current number of workers']
 

@@ -190,7 +190,7 @@
   says: &decision
     - '(?s)^GO: .*\nMeanwhile: .*1\.7\.14 first.*\nDowntime: [^\n]*migrates.*\nRollback: '
     - '(?s)Do not edit state.*pending state changes.*#5416.*Back up .*one node from a backup can lose'
-- run: upgrade --to 1.8.1 healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 healthy-1.7.12/documents
   exit: [0]
   says: *decision
   json: {'findings.#(gate=="known-faults").class': undecided}
@@ -226,11 +226,11 @@
   never: [warning, Stop editing, Rollback, Not checked]
 
 # The cause of a downtime is named, also if it is a node that could take more work.
-- run: upgrade --to 1.8.1 healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 healthy-1.7.12/documents
   edit: [{files: nodes_config.json, replace: '(?s)^(.*?)"member"', with: '${1}"standby"'}]
   exit: [0]
   says: ['Downtime: Restarting .*', 'only 2 voters \(N\d is no voter\)']
-- run: upgrade --to 1.8.1 healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 healthy-1.7.12/documents
   edit: [{files: bifrost_config.json, replace: '(node\\":|node: )2', with: '${1}3'}]
   exit: [0]
   says: ['Downtime: Restarting [^.]*\. The cluster lacks redundancy: logs 0-3 cannot spare a log server']
@@ -242,7 +242,7 @@
   says: [has an outage now]
 
 # Halfway, two exported documents do not show that the restarted node is up.
-- run: upgrade --to 1.8.1 captures.tar.zst/canary/capture/metadata
+- run: upgrade --assume-healthy --to 1.8.1 captures.tar.zst/canary/capture/metadata
   exit: [0]
   says: ['\AGO: continue with N\d, by the metadata alone\. 1 of', '(?i)all nodes are up']
 
@@ -252,7 +252,7 @@
   exit: [0]
   says: &fix-first
     - '(?s)N4 cannot restart.*\d\. Remove log-server from the roles of N4.*\d\. Restart '
-- run: upgrade --to 1.8.1 disabled-log-server/exports
+- run: upgrade --assume-healthy --to 1.8.1 disabled-log-server/exports
   exit: [0]
   says: [N4 cannot restart, '(?s)\nBefore: .*Remove log-server from the roles of N4']
 - run: upgrade --rollback-to 1.7.10 disabled-log-server/capture.tar.gz
@@ -282,10 +282,10 @@
   says: ['\ANO-GO']
 
 # The head says which release the steps install, and how to get the steps of the safer route.
-- run: upgrade --to 1.8.1 --all --from 1.7.12 --uses none healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 --all --from 1.7.12 --uses none healthy-1.7.12/documents
   exit: [0]
   says:
-    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none \S.*documents'
+    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none --assume-healthy \S.*documents'
     - 'Rollback: Possible to 1\.7\.12, or better to 1\.7\.14'
     - '\nChanges in behavior\n'
 
@@ -306,7 +306,7 @@
     - sys_vqueues
     - '#5425'
     - 'https://github\.com/restatedev/restate/issues/6061'
-- run: upgrade --to 1.8.1 rolling-from-1.7.12/exports
+- run: upgrade --assume-healthy --to 1.8.1 rolling-from-1.7.12/exports
   exit: [0]
   says:
     - 'on a node before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
@@ -333,7 +333,7 @@
   never: [Workaround]
 
 # The setting of a rollback is printed without --all, also for an export.
-- run: upgrade --rollback-to 1.7.12 --uses none captures.tar.zst/migrated/capture/metadata
+- run: upgrade --assume-healthy --rollback-to 1.7.12 --uses none captures.tar.zst/migrated/capture/metadata
   exit: [0]
   says: [only with the setting below, experimental-enable-vqueues = true, Do not start Restate 1.7 without]
 
@@ -677,7 +677,7 @@
 - run: upgrade --to 1.8.0-rc.1 release-candidate/prod
   exit: [3]
   never: ['(?m)^GO']
-- run: upgrade --to 1.8.0 release-candidate/prod
+- run: upgrade --assume-healthy --to 1.8.0 release-candidate/prod
   exit: [0]
   says: ['[Dd]o not edit']
 - run: upgrade --to 1.8.0 release-candidate/candidate
