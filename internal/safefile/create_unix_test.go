@@ -166,3 +166,23 @@ func TestCommit_RemovesTemporaryFileOnFailure(t *testing.T) {
 		t.Errorf("Commit() left the files %v, want only report", entries)
 	}
 }
+
+func TestWriteNew_LeavesNoFileIfTheDiskIsFull(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "new")
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	small := limit
+	small.Cur = 1 << 20
+	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &small); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit) })
+	if err := WriteNew(name, make([]byte, 2<<20), 0o600); !errors.Is(err, syscall.EFBIG) {
+		t.Errorf("WriteNew() = %v, want %v", err, syscall.EFBIG)
+	}
+	if _, err := os.Lstat(name); err == nil {
+		t.Error("WriteNew() left a partial file, want none")
+	}
+}
