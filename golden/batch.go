@@ -44,7 +44,7 @@ func (b *Batch) Rebase(d *Difference) (_ *Difference, err error) {
 		if b.baseline, err = Decode(b.files[name]); err != nil {
 			return nil, err
 		}
-	case b.rebased.Current.State == d.Current.State && b.rebased.rolledBack == nil:
+	case b.rebased.Current.State == d.Current.State && b.rebased.rolledBack == nil && b.rebased.sincePrevious == nil:
 		return b.rebased.repeat(d.Current.Capture), nil
 	}
 	b.rebased, err = d.against(b.baseline)

@@ -32,7 +32,7 @@ const (
 // in sorted order. For example, "nodes" under that key means that the file lists every node of the
 // cluster.
 var listedKinds = []analyze.EntityKind{
-	analyze.LogEntity, analyze.NodeEntity, analyze.PartitionEntity, analyze.ServiceEntity,
+	analyze.LogEntity, analyze.NodeEntity, analyze.PartitionEntity, analyze.ServiceEntity, analyze.SubscriptionEntity,
 }
 
 // toFileLayout returns a copy of table, rearranged as a golden file stores it, and with an added

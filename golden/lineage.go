@@ -2,10 +2,11 @@ package golden
 
 import "restate-lint/analyze/statediff"
 
-// Lineages detects a rollback of the metadata within a dated series: a capture in which the version
-// of a stored document is lower than in the previous capture. A comparison with the golden file can
-// miss that, because the file is not rewritten when versions merely rise. For example, the file may
-// record version 5 while two captures have versions 9 and 7.
+// Lineages compares each capture of a dated series with the previous one, and detects what Restate
+// itself never does: a lower version of a stored document, a rewound log, a deleted segment, an
+// edited nodeset or a reused node id. A comparison with the golden file can miss these, because
+// routine activity does not rewrite the file. For example, the file may record version 5 while two
+// captures have versions 9 and 7.
 //
 // The zero value is ready to use.
 type Lineages struct {
@@ -15,13 +16,16 @@ type Lineages struct {
 type lineage struct {
 	statediff.Lineage
 	last datedName
+	// checked is the state of the last capture that could be checked, or nil, and checkedName is the
+	// name of that capture.
+	checked     *statediff.State
+	checkedName datedName
 }
 
-// Add checks the capture of c for a rollback. It compares the capture's document versions with
-// those of the previous capture whose name differs only in its date. If a version in Restate's
-// metadata store fell, Add updates c to report a difference, as if the golden file recorded the
-// higher version. The exception is a rollback that was already accepted: Add leaves c unchanged if
-// its golden file is newer than the previous capture.
+// Add compares the capture of c with the previous capture whose name differs only in its date. If a
+// version in Restate's metadata store fell, or statediff.Difference.AltersHistory is true, Add
+// updates c to report that. The exception is a change that was already accepted: Add leaves c
+// unchanged if its golden file is newer than the previous capture.
 //
 // Call Add for each capture from the oldest to the newest, and before ApplyFilter. It ignores a
 // capture that has no date, or is older than the last one added to its series. An error means that
@@ -32,23 +36,29 @@ func (l *Lineages) Add(c *Comparison) (err error) {
 		return nil
 	}
 	series := l.of(name.series)
-	previous := series.last
-	if name.time.Before(previous.time) {
+	previous := *series
+	if name.time.Before(previous.last.time) {
 		return nil
 	}
-	series.last = name
 	stamp := c.Current.Stamp()
 	stamp.Capture = c.Capture
 	continuity := series.Add(stamp)
-	if !continuity.Has(statediff.OlderInStore) {
-		return nil
+	series.last = name
+	if c.Unchecked == nil && (!continuity.IsOlder() || continuity.Has(statediff.OlderInStore)) {
+		series.checked, series.checkedName = c.Current.State, name
 	}
 	baseline, _ := parseDatedName(c.Accepted.Capture)
-	if baseline.name == name.name || baseline.time.After(previous.time) {
-		return nil
+	isAcceptedSince := func(earlier datedName) bool {
+		return baseline.name == name.name || baseline.time.After(earlier.time)
 	}
-	c.rolledBack = continuity.OlderDocuments
-	if !c.IsNewReport {
+	if continuity.Has(statediff.OlderInStore) && !isAcceptedSince(previous.last) {
+		c.rolledBack = continuity.OlderDocuments
+	} else if previous.checked != nil && previous.checked != c.Current.State && !isAcceptedSince(previous.checkedName) {
+		if d := differenceOf(&Golden{State: previous.checked}, c.Current); d.AltersHistory() {
+			c.sincePrevious = d.Difference
+		}
+	}
+	if !c.IsNewReport && (c.rolledBack != nil || c.sincePrevious != nil) {
 		c.Difference, err = c.against(c.Accepted)
 		c.decideState()
 	}

@@ -19,7 +19,7 @@ var historyFacts = map[analyze.EntityKind]string{
 // WithoutHistory returns a copy of a DurableState for a rebuilt cluster, which is one that is
 // created from scratch for each capture. The copy keeps the cluster's structure, settings, health
 // and findings. It omits what differs between two such clusters: historyFacts, the document
-// versions, and the members of segments.
+// versions, the members of segments, and the subscriptions, which have random ids.
 //
 // Compare does not expect such a state to have evolved from the earlier one. A missing log or
 // feature, or a node id with another name, is then an ordinary change.
@@ -40,8 +40,11 @@ func (state *State) WithoutHistory() *State {
 			facts = maps.Clone(facts)
 			delete(facts, name)
 		}
-		shape.Facts[entity] = facts
+		if entity.Kind != analyze.SubscriptionEntity {
+			shape.Facts[entity] = facts
+		}
 	}
+	delete(shape.Facts[analyze.WholeCluster], analyze.CompletenessFact(analyze.SubscriptionEntity)) // a clone
 	return shape
 }
 

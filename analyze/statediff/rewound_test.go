@@ -22,12 +22,13 @@ func TestFindRewind_Decisions(t *testing.T) {
 			Facts:    analyze.FactTable{analyze.WholeCluster: {"fingerprint": {Text: "1"}}},
 			Versions: Versions{Logs: 9},
 			LogIDs:   []cluster.LogID{0},
-			Chains:   map[cluster.LogID]*snapshots.Log{0: {Segments: segments}},
+			Members:  Members{Logs: map[cluster.LogID]*snapshots.Log{0: {Segments: segments}}},
 			logs:     new(snapshots.Logs),
 		}
 	}
 	first, second := segment(0, 1), segment(2, 10)
-	open, sealed := chain{first, second}, chain{first, second, marker(2, 20)}
+	third := segment(3, 20)
+	open, sealed, three := chain{first, second}, chain{first, second, marker(2, 20)}, chain{first, second, third}
 	for _, test := range []struct {
 		name          string
 		before, after chain
@@ -44,6 +45,12 @@ func TestFindRewind_Decisions(t *testing.T) {
 		{"empty segment replaced", open, chain{first, segment(3, 10)}, nil, false},
 		{"empty segment sealed", open, chain{first, marker(2, 10)}, nil, false},
 		{"dropped segments put back", chain{marker(2, 20)}, sealed, nil, false},
+		{"empty segment replaced and trimmed", open, chain{segment(3, 10), segment(4, 20)}, nil, false},
+		{"empty segment replaced after a seal", sealed, chain{first, second, segment(5, 20), segment(6, 30)}, nil, false},
+		{"middle segment has an unknown kind", three, chain{first, {}, third}, nil, false},
+		{"corrupt indexes", chain{first, second, segment(7, 5)}, chain{first, segment(7, 5), second}, nil, false},
+		{"corrupt LSNs", chain{first, third, segment(4, 5)}, chain{first, third, segment(4, 5)}, nil, false},
+		{"earlier LSNs not recorded", chain{segment(0, 0), segment(2, 0)}, chain{first, segment(3, 10)}, nil, false},
 		{"LSNs not captured", open, chain{segment(0, 0), segment(2, 0)}, nil, false},
 
 		{"segment begins later", open, chain{first, segment(2, 11)}, nil, true},
@@ -54,6 +61,11 @@ func TestFindRewind_Decisions(t *testing.T) {
 		{"later index at an earlier LSN", open, chain{first, segment(3, 5)}, nil, true},
 		{"later index at a later LSN", open, chain{first, segment(3, 15)}, nil, true},
 		{"the same, after more segments", open, chain{first, segment(3, 5), segment(4, 15)}, nil, true},
+		{"index below the recorded one", chain{segment(0, 0), segment(3, 0)}, open, nil, true},
+		{"middle segment deleted", three, chain{first, third}, nil, true},
+		{"middle segment deleted, LSNs not recorded", chain{segment(0, 0), segment(2, 0), segment(3, 0)}, chain{first, third}, nil, true},
+		{"segment before the marker deleted", sealed, chain{first, marker(2, 20)}, nil, true},
+		{"successor of the marker deleted", sealed, chain{first, second, segment(4, 30)}, nil, true},
 
 		{"older export", open, chain{first}, func(s *State) { s.Versions.Logs-- }, false},
 		{"cut file", open, chain{first}, func(s *State) { s.logs = nil }, false},
@@ -84,7 +96,7 @@ func TestFindRewind_AppliedLSN_Decisions(t *testing.T) {
 				snapshots.Segment{Kind: snapshots.Replicated, Index: cluster.SegmentIndex(i), BaseLSN: base})
 		}
 		return &State{
-			LogIDs: []cluster.LogID{0}, Chains: map[cluster.LogID]*snapshots.Log{0: log},
+			LogIDs: []cluster.LogID{0}, Members: Members{Logs: map[cluster.LogID]*snapshots.Log{0: log}},
 			growth: growth{progress: map[cluster.PartitionID]snapshots.Progress{0: progress}},
 		}
 	}
@@ -126,9 +138,7 @@ func TestFindRewind_AppliedLSN_Decisions(t *testing.T) {
 func TestFindRewind_RepeatedVersion_Decisions(t *testing.T) {
 	first := time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
 	stateWith := func(version cluster.Version, written time.Time) *State {
-		return &State{
-			Versions: Versions{Nodes: version}, Chains: map[cluster.LogID]*snapshots.Log{}, growth: growth{nodesWritten: written},
-		}
+		return &State{Versions: Versions{Nodes: version}, growth: growth{NodesWritten: written}}
 	}
 	for _, test := range []struct {
 		name          string

@@ -72,8 +72,8 @@ func reviewWith(answers io.Reader) (code int, output string) {
 	return code, out.String()
 }
 
-// The store begins empty, with the first day, or with the first and the fourth. Versions never fall
-// here: only a run that has both captures can see that, so it refuses more than single runs do.
+// The store begins empty, with the first day, or with the first and the fourth. Each single run
+// also gets the day before, because only a run that has both captures can compare them.
 func TestGoldenAccept_SeriesEqualsOneByOne(t *testing.T) {
 	for seed := range property.Seeds(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -84,7 +84,11 @@ func TestGoldenAccept_SeriesEqualsOneByOne(t *testing.T) {
 				acceptInTurn(t, []string{days[0], days[3]}[:seed%3]...)
 			}
 			resetStore()
-			want := acceptInTurn(t, days...)
+			runs := []string{days[0]}
+			for i, day := range days[1:] {
+				runs = append(runs, days[i]+" "+day)
+			}
+			want := acceptInTurn(t, runs...)
 
 			resetStore()
 			if hint := suggestedAccept.FindString(mustExit(t, "golden check captures", 0, 1)); hint != "" {

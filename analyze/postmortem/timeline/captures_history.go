@@ -547,6 +547,8 @@ func (d *discontinuity) describe() string {
 	case d.Has(statediff.OlderInStore):
 		falls := lists.Map(d.OlderDocuments, statediff.OlderDocument.String)
 		return strings.Join(falls, " and ") + ", as after a restore"
+	case d.rewind.IsDeletion:
+		return d.rewind.String() + ", which no trim does"
 	case d.isRewind():
 		return "the cluster went back to an earlier state, as after a restore (" + cmp.Or(d.rewind.String(), d.logged) + ")"
 	case d.capture == "":
@@ -592,9 +594,9 @@ func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 }
 
 // addRewind adds a discontinuity if the cluster went back to an earlier state (see
-// statediff.FindRewind), and reports whether it added one. It compares now with the previous
+// statediff.FindRewind), and reports whether it found a restore. It compares now with the previous
 // observation, and then with the witnesses, because exports may lie between two full captures. It
-// skips those that precede a restore which is already known.
+// skips those that precede a restore or a deletion which is already known.
 func (h *historian) addRewind(now *observation) bool {
 	if h.previous == nil || !h.canBeBaseline(now) {
 		return false
@@ -602,8 +604,12 @@ func (h *historian) addRewind(now *observation) bool {
 	for _, before := range slices.Backward(append(slices.Clip(h.witnesses), h.previous)) {
 		if rewind := statediff.FindRewind(before.state, now.state); !rewind.IsZero() && before.number >= h.lastRestore {
 			h.lastRestore = now.number
-			h.addDiscontinuity(h.dateByLogs(&discontinuity{when: pair{before, now}.window(), rewind: rewind}))
-			return true
+			d := &discontinuity{when: pair{before, now}.window(), rewind: rewind}
+			if !rewind.IsDeletion {
+				d = h.dateByLogs(d)
+			}
+			h.addDiscontinuity(d)
+			return !rewind.IsDeletion
 		}
 	}
 	return false

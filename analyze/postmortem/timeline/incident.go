@@ -227,6 +227,9 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 			incident.details = d.describe() + "."
 		case d.IsOtherCluster():
 			incident.Ending, incident.Ended, incident.details = Ongoing, Window{}, statediff.RewindCaveat
+		case d.rewind.IsDeletion:
+			incident.Impact, incident.Ending, incident.Ended = ImpactData, Undecided, Window{}
+			incident.details = statediff.RewindCaveat
 		default:
 			incident.Impact = ImpactOlderMetadata
 		}

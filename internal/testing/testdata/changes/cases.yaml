@@ -27,6 +27,14 @@
 - run: diff restored-from-backup.tar.zst/a restored-from-backup.tar.zst/b
   exit: [0]
 
+# Edited by hand: log 0 had the segments 0, 8 and 9. It has lost segment 8 in after, and segment 0 in trimmed.
+- run: diff deleted-middle-segment.tar.zst/before/prod deleted-middle-segment.tar.zst/after/prod
+  exit: [1]
+  says: [deleted from the middle of log 0]
+  never: [as after a restore]
+- run: diff deleted-middle-segment.tar.zst/before/prod deleted-middle-segment.tar.zst/trimmed/prod
+  exit: [0]
+
 # The newest segment of one log was deleted by hand, and the version was raised.
 - run: diff deleted-segment.tar.zst/a/prod deleted-segment.tar.zst/b/prod
   exit: [1]

@@ -1,0 +1,118 @@
+package laws_test
+
+import (
+	"cmp"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/analyze/statediff"
+	"restate-lint/golden"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/load"
+)
+
+// A realExport is the nodes configuration and the log metadata of a real capture.
+type realExport struct {
+	name string
+	// state is what diff compares, and report what golden check compares.
+	state  *statediff.State
+	report *golden.Golden
+	// file is the golden file of report, and oldFile has only what version 7 recorded.
+	file, oldFile *golden.Golden
+}
+
+var linesOfVersion8 = regexp.MustCompile(`(?m)^  "(base_lsns|nodes_modified_at)".*\n`)
+
+// realExports returns the distinct exports that can be checked, including those in full captures.
+func realExports(t *testing.T) (exports []realExport) {
+	t.Helper()
+	captures, err := load.Find(testpath.Captures("") + "/...")
+	if len(captures) == 0 {
+		t.Fatal(err)
+	}
+	decode := func(content []byte) *golden.Golden {
+		g, err := golden.Decode(content)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return g
+	}
+	seen := make(map[[2]string]bool)
+	for _, capture := range captures {
+		files := make(fstest.MapFS)
+		var contents [2]string
+		for _, name := range capture.Files {
+			if i := slices.Index([]string{"nodes_config.json", "bifrost_config.json"}, path.Base(name)); i >= 0 {
+				content, _ := fs.ReadFile(capture.FS, name) // some archives are damaged on purpose
+				files[path.Base(name)], contents[i] = &fstest.MapFile{Data: content}, string(content)
+			}
+		}
+		capture.Release()
+		if seen[contents] {
+			continue
+		}
+		seen[contents] = true
+		export, err := read(capture.Name, files)
+		if err != nil {
+			continue
+		}
+		result := &check(export).Result
+		if report := golden.FromResult(result); report.Unchecked == nil {
+			file := report.Encode()
+			exports = append(exports, realExport{
+				capture.Name, statediff.StateOf(result), report, decode(file), decode(linesOfVersion8.ReplaceAll(file, nil)),
+			})
+		}
+	}
+	return exports
+}
+
+// For any two exports of one cluster, in either order: if diff reports a restore, a deleted segment
+// or a new error, then accepting the first and checking the second fails, even with --only new, and
+// accepting the second needs consent. A golden file, old or new, finds no rewind that diff does not.
+func TestGoldenFiles_NoticeWhatDiffReports(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	t.Parallel()
+	clusterOf := func(e realExport) string { return cmp.Or(e.state.Stamp().Fingerprint, e.state.Stamp().Name) }
+	pairs, rewinds := 0, 0
+	for _, exports := range lists.GroupBy(realExports(t), clusterOf) {
+		for _, before := range exports {
+			for _, after := range exports {
+				pairs++
+				diff := statediff.Compare(before.state, after.state)
+				d, err := golden.Compare(before.file, after.report)
+				if err != nil {
+					t.Fatal(err)
+				}
+				pair := "from " + before.name + " to " + after.name
+				if got, want := d.Rewind.String(), diff.Rewind.String(); got != want {
+					t.Errorf("%s: the golden file shows the rewind %q, want %q", pair, got, want)
+				}
+				if old := statediff.FindRewind(before.oldFile.State, after.report.State); !old.IsZero() && diff.Rewind.IsZero() {
+					t.Errorf("%s: a file of version 7 shows that %v, want no rewind", pair, old)
+				}
+				if !diff.Rewind.IsZero() {
+					rewinds++
+				} else if !diff.Has(statediff.OlderInStore) && !slices.ContainsFunc(diff.Findings, golden.IsNewError) {
+					continue
+				}
+				if len(d.ConsentReasons()) == 0 {
+					t.Errorf("%s: accepting needs no consent, want a reason", pair)
+				}
+				if d.ApplyFilter(golden.OnlyNew); !d.HasChanges() {
+					t.Errorf("%s: the check with --only new passes, want it to fail", pair)
+				}
+			}
+		}
+	}
+	if pairs < 5000 || rewinds < 100 {
+		t.Errorf("compared %d pairs with %d rewinds, want at least 5000 and 100", pairs, rewinds)
+	}
+}
