@@ -2,6 +2,7 @@ package commands_test
 
 import (
 	"maps"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -46,5 +47,56 @@ func TestWorkflow_FailsIfExportWasCancelled(t *testing.T) {
 	log, err := exec.Command(shell, "-ec", workflow.Jobs["export-cancelled"].Steps[0].Run).Output()
 	if err == nil || !slices.ContainsFunc(parseAnnotations(t, string(log)), isErrorAnnotation) {
 		t.Errorf("export-cancelled ends with %v, want a failure with an annotation:\n%s", err, log)
+	}
+}
+
+// The job builds a stand-in for restate-lint, which prints the commit that it was built from.
+func TestGitLabJob_BuildsOnceForEachCommit(t *testing.T) {
+	shell := testtool.Require(t, "bash")
+	var pipeline struct {
+		Golden struct {
+			Variables map[string]string
+			Script    []string
+			Cache     struct {
+				Key, When string
+				Paths     []string
+			}
+		}
+	}
+	if err := yaml.Unmarshal([]byte(readFile(t, "../../docs", "gitlab-ci.yml")), &pipeline); err != nil {
+		t.Fatal(err)
+	}
+	job := pipeline.Golden
+	if job.Cache.When != "always" || !strings.Contains(job.Cache.Key, "$LINTER_COMMIT") {
+		t.Errorf("the cache is %+v, want one for each commit that is also saved after a failed check", job.Cache)
+	}
+	const tools = `git() { mkdir -p .restate-lint; }
+go() { echo built; printf '#!/bin/sh\n[ "$1" = --version ] || echo ran %s\n' "$LINTER_COMMIT" >"$3/$5"; chmod +x "$3/$5"; }
+`
+	// Only the cached paths survive a run. They are restored under any key, as with a fallback key.
+	keepCache := "\nmkdir -p ../cache/.restate-lint; cp " + strings.Join(job.Cache.Paths, " ") + " ../cache/.restate-lint"
+	dir := t.TempDir()
+	for i, run := range []struct{ commit, before, want string }{
+		{"a", "", "built\nran a\n"},
+		{"a", "", "ran a\n"},
+		{"b", "", "built\nran b\n"},
+		{"b", `printf '\177ELF\0' >"$LINTER"`, "built\nran b\n"}, // the cache was cut short
+		{"b", "", "ran b\n"},
+	} {
+		script := tools + "LINTER=" + job.Variables["LINTER"] + "\nmkdir -p cache; rm -rf job; cp -R cache job; cd job\n" +
+			run.before + "\n" + strings.Join(job.Script, "\n") + keepCache
+		command := exec.Command(shell, "-ec", script) //nolint:gosec // the script comes from this repository
+		command.Dir, command.Env = dir, append(os.Environ(), "LINTER_COMMIT="+run.commit)
+		if got, err := command.CombinedOutput(); err != nil || string(got) != run.want {
+			t.Errorf("run %d ends with %v and prints %q, want %q", i+1, err, got, run.want)
+		}
+	}
+}
+
+// GitHub never updates a cache, and several versions share one go.sum.
+func TestWorkflow_CachesEachCommit(t *testing.T) {
+	const want = "cache-dependency-path: .restate-lint/.git/HEAD"
+	if workflow := readFile(t, "../../docs", "github-workflow.yml"); !strings.Contains(workflow, want) {
+		t.Errorf("the workflow lacks %q", want)
 	}
 }
