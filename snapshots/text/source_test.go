@@ -221,6 +221,10 @@ func (archiveFS) OpenRegular(name string) (fs.File, int64, error) {
 
 func (archivedFile) Content() []byte { return []byte("abc") }
 
+func (f archivedFile) ReadAt(b []byte, offset int64) (int, error) {
+	return strings.NewReader(string(f.Content())).ReadAt(b, offset)
+}
+
 func TestSourceLoad_TakesContentOfArchiveWithoutReading(t *testing.T) {
 	if got := mustLoad(t, NewSource(archiveFS{}, "x"), 3); got != "abc" {
 		t.Errorf("Load(3) = %q, want abc", got)
