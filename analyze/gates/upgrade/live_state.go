@@ -30,7 +30,7 @@ func (e *evaluator) requireLiveState() {
 	}
 	recheck := planner.FirstStep(e.status, actions.Action{
 		Kind:    actions.CaptureAgain,
-		Do:      message.New("Before any restart, ask again {}, on a full capture.", r.checked.CapturePlace()),
+		Do:      message.New("Before any restart, run this {}, to check the live state.", r.checked.CapturePlace()),
 		Command: r.addCommand(r.checked.OnNewCapture(r.question()), r.onNewCapture(r.question())),
 	})
 	recheck.Number, recheck.Warning = len(r.Steps)+1, recheck.Warning.Append(warning)
