@@ -147,10 +147,21 @@ func (st *Status) Awaited(spares ...Replica) []Condition {
 }
 
 // DescribeWait returns the text that explains the answer Wait, for the condition c that caused it.
-// If c is about replicas that are behind, it appends SlowFollowerAdvice.
+// If c is about replicas that are behind, it appends what to do if they stay behind.
 func (st *Status) DescribeWait(c Condition) string {
-	isBehind := c.Lag > 0 || c.Kind == ReplicasCatchingUp
-	return st.Describe(c).String() + wording.If(isBehind, " "+SlowFollowerAdvice)
+	text := st.Describe(c).String()
+	if slices.ContainsFunc(c.replicas, st.mayAwaitUnresponsiveNode) {
+		return text + " They may need records that only an unresponsive node has, and waiting does not help then."
+	}
+	return text + wording.If(c.Lag > 0 || c.Kind == ReplicasCatchingUp, " "+SlowFollowerAdvice)
+}
+
+// mayAwaitUnresponsiveNode reports whether a replica that is not active yet may have to read records
+// of which the responsive nodes have no copy.
+func (st *Status) mayAwaitUnresponsiveNode(replica Replica) bool {
+	data := st.evidence.Durability.Partition(replica.Partition)
+	everyNode := func(cluster.NodeID) bool { return true }
+	return !replica.IsActive() && data.CanReadLog(st.isResponsive) < data.CanReadLog(everyNode)
 }
 
 // SlowFollowerAdvice says what to do about a follower that advances more slowly than its leader.

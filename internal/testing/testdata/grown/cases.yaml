@@ -357,3 +357,13 @@
   exit: [0]
   json:
     'captures.0.health.conditions.#(kind=="cannot-replay").partitions': [0, 1, 3]
+
+# Restate 1.8.1, without a repository. The host of N1 was lost, N4 joined, and N2 has just restarted. The replicas on N4
+# are at LSN 0, and wait for a segment that only N1 has. Neither less traffic nor more resources would have helped.
+- run: whatif --without N3 new-replicas-behind-a-lost-segment.tar.gz
+  exit: [1]
+  says: [records that only an unresponsive node has]
+  never: [less traffic]
+- run: whatif --without N2 new-replicas-behind-a-lost-segment.tar.gz
+  exit: [1]
+  never: [less traffic]
