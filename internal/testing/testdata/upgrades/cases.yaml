@@ -737,3 +737,9 @@
   edit: [{files: sql-partition_state.json, replace: journal_v2, with: vqueues}]
   exit: [1]
   json: {captures.0.plan.0.action: restart-nodes}
+
+# The only node was stopped during the capture. Naming its release could not lead to an answer.
+- run: upgrade --to 1.8 only-node-is-stopped.tar.gz
+  exit: [3]
+  says: [no node sent its metadata, 'Do not run `restatectl provision`']
+  never: [--from]
