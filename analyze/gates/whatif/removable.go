@@ -196,12 +196,20 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID) 
 	r.recordNeededDeadNodes(ids...)
 	report := r.newReport(version, ids)
 	report.JointRemoval = r.evaluateJointRemoval(report.Nodes)
+	var steps []actions.Step
+	if report.JointRemoval != nil {
+		steps = slices.Clone(report.JointRemoval.Steps)
+	}
 	for i := range report.Nodes {
 		removal := &report.Nodes[i]
 		removal.RemainingRisk = r.remainingRisk(diagnosis.NodeList{removal.Node})
 		if !report.JointRemoval.includes(removal.Node) {
 			r.addSteps(removal)
 		}
+		steps = append(steps, removal.Steps...)
+	}
+	if len(r.checked.Prohibitions.Stated()) > 0 {
+		report.Current = r.checked.VerdictBeside(steps)
 	}
 	return report
 }

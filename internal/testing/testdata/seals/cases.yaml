@@ -220,3 +220,13 @@
       [restore-writable, move-to-writable-servers, start-nodes, mark-data-loss, move-log-writes, inspect-volume,
        remove-metadata-member, move-data-aside, recreate-lost-node, join-metadata-store, trim-logs, check-again]
   says: ['(?s)data-loss --force.*reconfigure --log-id 0-3.*no nodeset has N2\. restatectl logs list']
+
+# Restate 1.7.12, five nodes. N3 was removed while open segments named it, and N2 is down. The plan of check ends
+# before the return of N3, which may take several restarts. That of removable includes it.
+- run: removable N3 member-removed-beside-a-dead-node.tar.gz
+  exit: [1]
+  says: ['(?s)Do not stop or restart any node.*only exception is a step that stops or restarts N3\..*Restart the node until']
+- run: check member-removed-beside-a-dead-node.tar.gz
+  exit: [1]
+  says: [Do not stop or restart any node]
+  never: [only exception]
