@@ -30,3 +30,22 @@
 # After `ldb repair`, the old manifest lies in the folder lost. The node had all writes.
 - run: check repaired-store-lost-folder/n1.tar.gz
   exit: [0]
+
+# A record was appended to the Raft log of a killed node. Its second half is zeros, and Restate 1.8.1
+# exited with "Corruption: checksum mismatch".
+- run: check --all wal-tails/half-written.tar.gz
+  exit: [1, 3]
+  says: ['checksum of a record is wrong']
+  never: ['(?i)normal after']
+
+# The second half of that record is missing. Restate 1.8.1 started.
+- run: check --all wal-tails/cut-off.tar.gz
+  exit: [0, 3]
+  says: ['ends with an incomplete record']
+  never: ['(?i)checksum']
+
+# Zeros follow the last record. Restate 1.8.1 started.
+- run: check --all wal-tails/zeros.tar.gz
+  exit: [0, 3]
+  says: [orders, 'ends with an incomplete record']
+  never: ['(?i)checksum']
