@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"slices"
+	"strings"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -150,6 +151,26 @@ func (c *Capture) ConfiguredStoreType() ExternalStoreType {
 		}
 	}
 	return ""
+}
+
+// MetadataBucketScheme returns the scheme of metadata-client.path, such as s3 or gs. It returns "" if
+// the capture does not show that setting, or shows several schemes.
+func (c *Capture) MetadataBucketScheme() string {
+	const setting = "metadata-client.path"
+	urls := lists.Map(c.Live.SettingsOf(setting), func(reported *Setting) string { return reported.Value })
+	if len(urls) == 0 && !slices.Contains(c.EnvOverrides, setting) {
+		for _, config := range c.Configs {
+			urls = append(urls, config.Strings(setting)...)
+		}
+	}
+	schemes := slices.Compact(lists.Map(urls, func(url string) string {
+		scheme, _, _ := strings.Cut(strings.ToLower(url), "://")
+		return scheme
+	}))
+	if len(schemes) != 1 {
+		return ""
+	}
+	return schemes[0]
 }
 
 // StoredSize returns the size in bytes of document in the metadata store. exact is set if the

@@ -80,7 +80,7 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 	}
 	reason := evidence.FailureReason(fault.Cause)
 	if reason == evidence.Joined {
-		return finishStartup(t.snapshot.JoinedServer())
+		return finishStartup(t.snapshot)
 	}
 	if reason == evidence.AwaitingStore && t.snapshot.ConfiguredStoreType() != "" { // no metadata server exists
 		return actions.Of(actions.DiagnoseStoreAccess)
@@ -91,7 +91,7 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 	}
 	list := actions.Of(kinds...)
 	if t.snapshot.LoggedError(isLostEncoding) != nil {
-		list = append(list, restoreEncodingUnasked(
+		list = append(list, restoreEncodingUnasked(t.snapshot,
 			"A server log shows that objects in the metadata bucket have lost their Content-Encoding header."))
 	}
 	return list
@@ -105,7 +105,8 @@ func isLostEncoding(logged *serverlog.Message) bool {
 // Measured with Restate 1.8.1: a server waits without logging an error if the partition table is
 // missing or cannot be decoded. It became ready without a restart once the table's object in the
 // bucket had its Content-Encoding header again.
-func finishStartup(server *evidence.Observation) actions.List {
+func finishStartup(capture *evidence.Capture) actions.List {
+	server := capture.JoinedServer()
 	list := actions.Of(actions.StartPossiblePeers)
 	if !server.LacksPartitionTable {
 		return append(list, actions.Inspect.Described(
@@ -115,20 +116,10 @@ func finishStartup(server *evidence.Observation) actions.List {
 		"check that the metadata store has the key partition_table. A lifecycle rule of a bucket can delete it. "+
 		"If it is missing, put back its latest version, or ask Restate's developers how to repair the store."))
 	if !server.IsMetadataMember && !server.IsStandby { // otherwise the store is not a bucket
-		list = append(list, restoreEncodingUnasked(
+		list = append(list, restoreEncodingUnasked(capture,
 			"If the key is in a bucket that was copied, objects may have lost their Content-Encoding header."))
 	}
 	return list
-}
-
-// restoreEncodingUnasked returns the action RestoreContentEncoding for a cluster in which no node
-// can be asked which objects it fails to decode. The operator inspects the bucket instead. The
-// given finding is a sentence that states the evidence, and begins the instruction.
-func restoreEncodingUnasked(finding string) actions.Action {
-	return actions.RestoreContentEncoding.Described("{} Set it again on each metadata object for which "+
-		"`aws s3api head-object` shows none. Replace OBJECT with its s3:// URL. "+
-		"Leave out the objects that Restate 1.5 or older wrote last: "+
-		"they have the word `version` in their first ten bytes, and this header would make them unreadable.", finding)
 }
 
 // IsClusterSilent reports whether the capture got no metadata from any server, in a way that fits

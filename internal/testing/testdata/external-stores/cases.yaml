@@ -419,6 +419,19 @@
     'captures.0.plan.0.action': restore-content-encoding
   says: ['expected map', 'Restate 1\.5 or older']
 
+# Restate 1.8.1, metadata at gs://. The objects lost their header while the node ran.
+- run: check lost-header-in-gcs.tar.gz
+  exit: [1]
+  says: ['Run: gcloud storage objects update OBJECT --content-encoding=binary/bilrost\+v1', 'Do not restart any node']
+  never: ['aws s3']
+
+# Edited: the settings do not show where the bucket is.
+- run: check lost-header-in-gcs.tar.gz
+  edit:
+    - {files: sql-config.json, replace: 'gs://shop/meta', with: '<REDACTED>'}
+  exit: [1]
+  says: ['aws s3 cp OBJECT', 'gcloud storage objects update OBJECT']
+
 # A whole copy of a bucket from which partition_table had been deleted. The node did not become
 # ready after its next restart. A filtered copy looks the same, so this is not an error.
 - run: check bucket-without-partition-table.tar.gz
