@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 
@@ -41,6 +42,11 @@ func checkMemoryBudgets(pass *diagnosis.Pass, config *serverconfig.Server) {
 		}
 		rocksdb = defaultRocksDBMemory
 	}
+	var minimum uint64
+	if releaseForConfig(pass, config).MayHave(cluster.RocksDBMemoryMinimum) {
+		minimum = 256 << 20
+	}
+	rocksdb = max(rocksdb, minimum)
 	sum := rocksdb
 	parts := []string{serverconfig.FormatSize(rocksdb) + " for RocksDB"}
 	names := []string{config.Spelling(rocksdbMemorySetting)}
@@ -69,7 +75,15 @@ func checkMemoryBudgets(pass *diagnosis.Pass, config *serverconfig.Server) {
 	}
 	leftByOthers := limit - min(sum-rocksdb, limit)
 	rocksdbBudget := min(limit/4*3, leftByOthers) >> 20 << 20 // rounded down to whole MiB
-	if !rocksdbFits && rocksdbBudget > limit/4 {
+	switch {
+	case limit/4*3 < minimum:
+		finding.Actions = advice.New(actions.EditConfiguration,
+			"Raise the container's memory limit. Restate gives RocksDB at least {}, even if {} is lower.",
+			serverconfig.FormatSize(minimum), names[0])
+	case rocksdb == minimum:
+		finding.Actions = advice.New(actions.EditConfiguration,
+			"Lower {}, or raise the container's memory limit.", wording.JoinAnd(names[1:]))
+	case !rocksdbFits && rocksdbBudget > limit/4 && rocksdbBudget >= minimum:
 		finding.Actions = advice.New(actions.EditConfiguration,
 			"Set {} to {} or less, or raise the container's memory limit.",
 			names[0], serverconfig.FormatSize(rocksdbBudget))

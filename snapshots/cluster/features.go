@@ -54,6 +54,8 @@ const (
 	// PrefersIPv6 means that a node without a configured address advertises the address of its IPv6
 	// route.
 	PrefersIPv6
+	// RocksDBMemoryMinimum means that a server raises a lower rocksdb-total-memory-size to 256 MiB.
+	RocksDBMemoryMinimum
 	// SortedReplicasInLog means that a server's log messages list the replicas of a partition sorted
 	// by id, so that their order does not reveal the preferred leader.
 	SortedReplicasInLog
@@ -110,6 +112,7 @@ var featureTable = [...]Release{
 	ReadsProveLeader:         {1, 7, 0, ""},  // captures of running clusters
 	LastReplicaLeads:         {1, 7, 0, ""},  // server logs of 1.6.2 and 1.7.2
 	PrefersIPv6:              {1, 7, 0, ""},  // 1.6.2 advertised IPv4, and 1.7.12 IPv6
+	RocksDBMemoryMinimum:     {1, 7, 0, ""},  // Restate's sources; the block cache of 1.6.2 and 1.7.2
 	SortedReplicasInLog:      {1, 7, 3, ""},  // server logs of 1.7.2 and 1.7.4
 	LeadershipCommand:        {1, 7, 3, ""},  // Restate's sources
 	LogsEveryLeader:          {1, 7, 4, ""},  // server logs of 1.7.2 and 1.7.4
