@@ -281,7 +281,8 @@ func (v Value) EmbeddedSyntaxError() (pos Position, problem string) {
 	if !ok || !strings.HasPrefix(v.Str, "{") {
 		return pos, ""
 	}
-	return v.source.Pos(int64(v.Index+escapedOffset(v.Raw, int(syntax.Offset))), v.Pointer()), syntax.Msg
+	pos = v.source.Pos(int64(v.Index+escapedOffset(v.Raw, int(syntax.Offset))), v.Pointer())
+	return pos, syntax.Describe(FromBytes("", []byte(v.Str)))
 }
 
 // CheckedBool decodes a boolean, and records an anomaly if v has another type.
