@@ -242,7 +242,7 @@ func (r captureRun) writesManifest(t *testing.T) {
 		`"final_versions": {"bifrost_config": `,
 		`, "nodes_config": `,
 		`"schema_registry": null}`,
-		`"exit": 1, "error": "invalid TOML", "file": "config/key.pem"}`,
+		`"exit": 1, "error": "invalid TOML in line 1", "file": "config/key.pem"}`,
 		`SELECT 'N2' AS sampled_by, 2 AS sample, `,
 		`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 		`http://alone:5122/ metadata get --key nodes_config", "at": `,

@@ -73,7 +73,7 @@ func (c *Capture) finalizeEvidence() {
 			cmp.Compare(a.Document.Offset, b.Document.Offset),
 		)
 	})
-	c.Configs = serverconfig.MergeMountedFiles(c.Configs)
+	c.InvalidConfigs, c.Configs = lists.Split(serverconfig.MergeMountedFiles(c.Configs), isInvalidFile)
 	c.ServerLogs = serverlog.Merge(c.ServerLogs)
 	c.UnresolvedErrors = serverlog.UnresolvedErrors(c.ServerLogs)
 	c.discardOtherMoments()
@@ -81,6 +81,7 @@ func (c *Capture) finalizeEvidence() {
 	if c.Record != nil {
 		queriedNode = c.Record.Node
 		c.Gaps = append(c.Gaps, c.Record.uncopiedConfigs...)
+		c.InvalidConfigs = append(c.InvalidConfigs, c.Record.invalidConfigs...)
 	}
 	if c.Live != nil {
 		c.Observations = append(c.Observations, c.Live.collectObservations()...)
@@ -99,6 +100,10 @@ func (c *Capture) finalizeEvidence() {
 	c.doubtLooseNulls()
 	c.collectFailedRequests()
 	c.recordUnaskedServers()
+}
+
+func isInvalidFile(config *serverconfig.Server) bool {
+	return config.SyntaxError != nil && config.Container == nil && !config.Mounted
 }
 
 // finalizeRepository reduces the snapshot repository to the files under the path prefix that the

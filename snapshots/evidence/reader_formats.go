@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"bytes"
-	"errors"
 	"path"
 
 	"github.com/tidwall/gjson"
@@ -34,12 +33,14 @@ var inputFormats = []detector{
 	detectServerLog,
 	detectJSONListing,
 	detectServerConfig,
+	detectManifestWithText,
 	detectTranscript,
 	detectCompactEncodingError,
 	detectVariableNames,
 	detectListing,
 	detectDeployment,
 	detectEnvironment,
+	detectInvalidServerConfig,
 }
 
 // detectFormat returns the decoder for file. JSON is the default, because it is recognized while it
@@ -153,21 +154,6 @@ func detectJSONListing(file *inputFile) decoder {
 	}
 }
 
-// detectServerConfig detects the TOML configuration of a server.
-func detectServerConfig(file *inputFile) decoder {
-	whole := file.smallText()
-	config := serverconfig.ParseFile(file.Source, whole)
-	if config == nil {
-		return nil
-	}
-	return textDecoder(file, func(r *Reader) {
-		file.addContent(contentServerConfig)
-		// a URL may contain a password
-		file.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@"))
-		r.capture.Configs = append(r.capture.Configs, config)
-	})
-}
-
 // detectTranscript detects a text, such as a saved terminal session, that contains output of
 // restatectl: documents, query results or tables.
 func detectTranscript(file *inputFile) decoder {
@@ -239,33 +225,6 @@ func detectListing(file *inputFile) decoder {
 			}
 		}
 	})
-}
-
-// detectDeployment detects a compose file, Kubernetes manifests, or input for the Helm chart.
-func detectDeployment(file *inputFile) decoder {
-	mayBeManifest := file.named || hasConfigExtension(string(file.Name))
-	if !mayBeManifest || file.Size > maxAuxiliaryFileSize {
-		return nil
-	}
-	whole := file.content(maxAuxiliaryFileSize)
-	isJSON := file.isJSON()
-	if isJSON && !bytes.Contains(whole, []byte("image")) && !bytes.Contains(whole, []byte("apiVersion")) {
-		return nil // spares documents the YAML parser
-	}
-	servers, err := serverconfig.ParseManifest(file.Source, whole)
-	switch {
-	case err != nil && file.named && !isJSON && !errors.Is(err, serverconfig.ErrNotManifest):
-		return rejectFile(file, err.Error())
-	case errors.Is(err, serverconfig.ErrNotRendered) && !isJSON:
-		return func(r *Reader) { r.metadata.AddGap(documents.SkippedInput(file.Name, err.Error())) }
-	case err != nil, isJSON && len(servers) == 0:
-		return nil
-	}
-	return func(r *Reader) {
-		file.addContent(contentDeployment)
-		r.capture.DeploymentFiles = append(r.capture.DeploymentFiles, file.Source)
-		r.capture.Configs = append(r.capture.Configs, servers...)
-	}
 }
 
 // detectEnvironment detects the assignments of a server's environment variables in an env file, a

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -83,6 +85,7 @@ type CaptureRecord struct {
 	storeNotReached bool
 	failedRequests  []FailedRequest
 	uncopiedConfigs []documents.Gap // see recordUncopiedConfig
+	invalidConfigs  []*serverconfig.Server
 	// answered identifies the requests that succeeded and had output. See addLostOutputs.
 	answered []FailedRequest
 	// outputs lists the files that this run of the capture script tried to write. It is nil for a
@@ -150,15 +153,32 @@ func (rec *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *
 	}
 }
 
+// invalidTOMLPattern matches the capture script's error for a file that is not TOML, and captures the
+// node name in that file. Older scripts do not give that name.
+var invalidTOMLPattern = text.LazyRegexp(`^invalid TOML(?: in line \d+)?(?: for the node (\S+))?`)
+
 // recordUncopiedConfig adds a gap if entry is a failed attempt to copy a server configuration
-// without its secrets, as happens if the file is not valid TOML.
-func (rec *CaptureRecord) recordUncopiedConfig(entry *recordEntry) {
+// without its secrets. If the file is not valid TOML, it also adds to invalidConfigs.
+func (rec *CaptureRecord) recordUncopiedConfig(source *text.Source, entry *recordEntry) {
 	_, file, isCopy := strings.Cut(entry.command.Str, "/without_secrets.awk ")
-	if isCopy && entry.failed() && len(rec.uncopiedConfigs) < documents.MaxGaps {
+	if !entry.failed() || len(rec.uncopiedConfigs)+len(rec.invalidConfigs) >= documents.MaxGaps {
+		return
+	}
+	if isCopy {
 		reason := "the capture could not copy this configuration file: " + text.Truncate(entry.error.Str, 80)
 		gap := documents.SkippedInput(text.Untrusted(text.Truncate(file, 300)), reason)
 		rec.uncopiedConfigs = append(rec.uncopiedConfigs, gap)
 	}
+	if match := invalidTOMLPattern().FindStringSubmatch(entry.error.Str); match != nil {
+		pos := source.Pos(int64(entry.error.Index), "")
+		rec.invalidConfigs = append(rec.invalidConfigs, serverconfig.NewInvalidFile(pos, text.Untrusted(match[1])))
+	}
+}
+
+// hasCopied reports whether the capture script wrote the server configuration with the given path.
+// The receiver may be nil.
+func (rec *CaptureRecord) hasCopied(name text.Untrusted) bool {
+	return rec != nil && rec.isFromScript && path.Base(path.Dir(string(name))) == "config"
 }
 
 // parseRestatectlVersion returns the release in the output of `restatectl --version`, such as

@@ -179,7 +179,7 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 		record.recordOutcome(&request, entry)
 		record.recordFailure(request, entry)
 		record.recordEtcdConnectFailures(source, entry)
-		record.recordUncopiedConfig(entry)
+		record.recordUncopiedConfig(source, entry)
 		if entry.isSample {
 			record.hasReplicaSampleRequest = record.hasReplicaSampleRequest || entry.selectsAllReplicas()
 			continue // its warnings repeat those of the observer's link probe

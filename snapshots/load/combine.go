@@ -47,7 +47,7 @@ func (s *search) attach(capture *candidate, dir *folder, others []*candidate) {
 			list.role = roleNearbyNodeList
 			capture.take([]*file{list})
 		}
-		if configs := s.withRole(files, roleConfig); len(configs) > 0 { // they may describe another cluster
+		if configs := s.withRole(files, roleConfig, roleInvalidConfig); len(configs) > 0 { // they may describe another cluster
 			name := dir.relative(configs[0].path)
 			capture.skip(name, "a server configuration: move it into the directory config to include it")
 		}

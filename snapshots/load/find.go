@@ -266,7 +266,7 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 		case roleRepository, roleSnapshotData:
 			only.skip(name, "contains partition snapshots: "+
 				"move them into the capture's directory snapshots to include them")
-		case roleLog, roleListing, roleConfig:
+		case roleLog, roleListing, roleConfig, roleInvalidConfig:
 			only.skip(name, "contains server logs, configurations or bucket listings: "+
 				"move them into the capture's directory to include them")
 		}
@@ -278,7 +278,7 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 // partition snapshots form one capture, because they may be all that remains of a cluster that lost
 // every disk.
 func (s *search) capturesWithoutMetadata() (found []*candidate) {
-	for _, f := range s.withRole(s.root.files, roleConfig) {
+	for _, f := range s.withRole(s.root.files, roleConfig, roleInvalidConfig) {
 		found = append(found, singleFileCandidate(s.root, f))
 	}
 	files := s.freeFiles(s.root)

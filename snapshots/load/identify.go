@@ -14,14 +14,15 @@ import (
 )
 
 var roleOfClass = map[evidence.FileClass]fileRole{
-	evidence.UnrelatedFile: roleOther,
-	evidence.OutputFile:    roleOutput,
-	evidence.NodeListFile:  roleNodeList,
-	evidence.ConfigFile:    roleConfig,
-	evidence.LogFile:       roleLog,
-	evidence.ListingFile:   roleListing,
-	evidence.DocumentFile:  roleDocument,
-	evidence.DumpFile:      roleDump,
+	evidence.UnrelatedFile:     roleOther,
+	evidence.OutputFile:        roleOutput,
+	evidence.NodeListFile:      roleNodeList,
+	evidence.ConfigFile:        roleConfig,
+	evidence.InvalidConfigFile: roleInvalidConfig,
+	evidence.LogFile:           roleLog,
+	evidence.ListingFile:       roleListing,
+	evidence.DocumentFile:      roleDocument,
+	evidence.DumpFile:          roleDump,
 }
 
 // identifyingReaders lets a search of many files reuse the buffer of one evidence.Reader.
@@ -63,8 +64,8 @@ func IsEvidence(path string) bool {
 		return true // its first message may lie beyond head
 	}
 	class := classify(loc.fsys, loc.dir, false)
-	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog ||
-		evidence.HasTable(head)
+	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleLog ||
+		class.role == roleConfig || class.role == roleInvalidConfig || evidence.HasTable(head)
 }
 
 // isStoreFileName reports whether the file at a path is named like a part of a copied store.

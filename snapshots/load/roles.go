@@ -29,6 +29,7 @@ const (
 	roleNodeList                // see evidence.NodeListFile
 	roleNearbyNodeList          // a node list in a subfolder; see evidence.Reader.ReadNearbyNodeList
 	roleConfig                  // configures or deploys a server
+	roleInvalidConfig           // would have roleConfig if it could be parsed
 	roleLog                     // the log of a server
 	roleListing                 // lists the objects of a bucket
 	roleRepository              // a description of a partition snapshot

@@ -47,6 +47,7 @@ func composeHosts(services []yamlField) (hosts []string) {
 func parseComposeService(root *yamlValue, service yamlField, hosts []string) workload {
 	server := workload{offset: service.keyOffset, image: service.str("image"), hosts: hosts}
 	server.Name = text.Untrusted(service.name)
+	server.isOverride = server.image == "" && service.get("build") == nil
 	server.UnstableHostname = service.str("hostname") == ""
 	if service.str("network_mode") != "" || service.str("uts") != "" {
 		server.UnstableHostname = false

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
@@ -17,6 +18,7 @@ var (
 	// chartReferencePattern matches a reference to Restate's Helm chart in a file for Flux, Argo CD or
 	// Helmfile.
 	chartReferencePattern = text.LazyRegexp(`[\s{,](?:chart|url|repoURL): *\S*restate-helm["']?[\s,}]`)
+	configMapPattern      = text.LazyRegexp(`(?m)^kind: *["']?ConfigMap`)
 	// objectKeyPattern matches a top-level key of a Kubernetes object or a compose file.
 	objectKeyPattern = text.LazyRegexp(`(?m)^(?:apiVersion|kind|services):`)
 	// valuesKeyPattern matches a top-level key of the chart's values.
@@ -32,10 +34,16 @@ func rejectChartInput(source *text.Source, file []byte) error {
 		return nil
 	case hasOnlyValues(file):
 		return fmt.Errorf("%w: %s", ErrNotRendered, RenderAdvice(source.Name))
-	case chartReferencePattern().Match(file):
+	case slices.ContainsFunc(bytes.Split(file, documentSeparator), installsChart):
 		return fmt.Errorf("%w: save its values in a file, %s", ErrNotRendered, RenderAdvice("VALUES.yaml"))
 	}
 	return nil
+}
+
+// installsChart reports whether a YAML document refers to Restate's chart, other than in the text of
+// a ConfigMap.
+func installsChart(document []byte) bool {
+	return chartReferencePattern().Match(document) && !configMapPattern().Match(document)
 }
 
 // RenderAdvice returns a clause with the command that renders Restate's Helm chart with the given

@@ -172,11 +172,12 @@ func TestParseYAML_RejectsDeepBrackets(t *testing.T) {
 		"a: " + strings.Repeat("[\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):         false,
 		"a: " + strings.Repeat("[ # ]\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):     false,
 		"a: " + strings.Repeat("[']',\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):     false,
+		"[" + strings.Repeat("{a: b}, ", 10*maxNesting) + "]\n":                                   true,
 		"a: [\n" + strings.Repeat("[x],\n", 10*maxNesting) + "]\n":                                true,
 		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*maxNesting) + strings.Repeat("# [\n", 200): true,
 	} {
-		if got := parseYAML([]byte(file), 0) != nil; got != want {
-			t.Errorf("parseYAML(%.20q) succeeded: %t, want %t", file, got, want)
+		if _, err := parseYAML([]byte(file), 0, len(file)); (err == nil) != want {
+			t.Errorf("parseYAML(%.20q) returned the error %v, want success: %t", file, err, want)
 		}
 	}
 }

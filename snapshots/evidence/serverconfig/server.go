@@ -1,7 +1,6 @@
 package serverconfig
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"path"
@@ -25,9 +24,10 @@ type Server struct {
 	// Mounted is true for a configuration file that a container uses. Such a file is not a server
 	// of its own.
 	Mounted bool
-	// SyntaxErrorPos is the position of the TOML syntax error in the file that the container uses.
-	// It is zero if there is no error.
+	// SyntaxErrorPos is the position of the syntax error in the server's TOML file, or zero if there is
+	// none. SyntaxError describes it, unless the capture lacks the file.
 	SyntaxErrorPos text.Position
+	SyntaxError    *SyntaxError
 
 	entries     map[string]settingEntry
 	offset      int64 // byte offset of the server's definition in Source
@@ -310,7 +310,9 @@ func MergeMountedFiles(servers []*Server) []*Server {
 			}
 			server.mergeFile(servers[i])
 		}
-		server.updateNames()
+		if server.Container != nil {
+			server.updateNames()
+		}
 	}
 	return slices.DeleteFunc(servers, func(server *Server) bool { return server.Mounted && server.Container != nil })
 }
@@ -319,7 +321,9 @@ func MergeMountedFiles(servers []*Server) []*Server {
 func (s *Server) mergeFile(file *Server) {
 	file.Mounted = true
 	s.hasFile = s.hasFile || file.hasFile
-	s.SyntaxErrorPos = cmp.Or(s.SyntaxErrorPos, file.SyntaxErrorPos)
+	if syntax := file.SyntaxError; s.SyntaxError == nil && syntax != nil && !syntax.IsAtPlaceholder {
+		s.SyntaxError, s.SyntaxErrorPos = syntax, file.SyntaxErrorPos
+	}
 	s.Container.HasExternalSettings = s.Container.HasExternalSettings || file.fileInvalid
 	if file.Container != nil { // an env file
 		s.Container.variableNames = append(s.Container.variableNames, file.Container.variableNames...)

@@ -3,24 +3,41 @@ package serverconfig
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
+	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/text"
 )
 
-// Limits on a YAML document. The parser's running time is quadratic in the number of keys.
+// Limits on a YAML document. The parser's running time is quadratic in the number of keys. The text
+// of a scalar counts only toward the size and the weight.
 const (
-	maxFileSize     = 1 << 20
-	maxKeys         = 2000
+	maxFileSize     = 4 << 20
+	maxKeys         = 10_000
 	maxNesting      = 100 // collections that begin on one line, or brackets open at once
 	maxMergedFields = 20_000
-	maxWeight       = 4 * maxFileSize // see yamlValue.weight
+	maxWeight       = maxFileSize // see yamlValue.weight
 )
+
+// The errors for YAML that exceeds a limit.
+var (
+	errTooLarge    = exceededLimit("4 MiB for a manifest")
+	errTooManyKeys = exceededLimit("10,000 keys in a YAML document")
+	errTooDeep     = exceededLimit("100 levels of YAML")
+	errTooHeavy    = exceededLimit("4 MiB for YAML with its aliases expanded, counting 200 bytes for each value")
+)
+
+func exceededLimit(limit string) error {
+	return text.Unsupportedf("exceeds the limit of %s: check only the part that defines the Restate servers", limit)
+}
 
 // A yamlValue is a scalar, mapping or sequence of a YAML document, with aliases and merge keys
 // resolved. nil stands for an absent value, and the accessors accept a nil receiver.
@@ -125,56 +142,73 @@ func (v *yamlValue) appendJSON(out []byte) []byte {
 	return gjson.AppendJSONString(out, v.text)
 }
 
-// parseYAML parses one YAML document that begins at the given byte offset of its file. It returns
-// nil if the document is invalid or exceeds the limits.
-func parseYAML(document []byte, offset int64) (root *yamlValue) {
-	if bytes.Count(document, []byte(":")) > maxKeys || maxNestingPerLine(document) > maxNesting {
-		return nil
+// parseYAML parses the YAML document file[start:end]. The error is ErrTemplate,
+// a *SyntaxError or an exceeded limit.
+func parseYAML(file []byte, start, end int) (root *yamlValue, err error) {
+	document := file[start:end]
+	syntaxError := func(line int, problem string) *SyntaxError {
+		return newSyntaxError(file, bytes.Count(file[:start], []byte("\n"))+line, "not valid YAML: "+problem)
 	}
 	defer func() {
 		if recover() != nil { // the parser may panic on malformed input
-			root = nil
+			root, err = nil, syntaxError(1, "the document that begins here cannot be parsed")
 		}
 	}()
 	tokens := lexer.Tokenize(strings.ReplaceAll(string(document), "\r\n", "\n"))
-	if maxBracketDepth(tokens) > maxNesting {
-		return nil
+	keys, nesting := measureTokens(tokens)
+	if keys > maxKeys {
+		return nil, errTooManyKeys
+	} else if nesting > maxNesting {
+		return nil, errTooDeep
 	}
-	file, err := parser.Parse(tokens, 0)
-	if err != nil || len(file.Docs) == 0 {
-		return nil
+	parsed, err := parser.Parse(tokens, 0)
+	if mistake, ok := errors.AsType[yaml.Error](err); ok {
+		syntax := syntaxError(mistake.GetToken().Position.Line, mistake.GetMessage())
+		line, _, _ := bytes.Cut(file[syntax.Offset:], []byte("\n"))
+		if !IsTemplate(line) && !hasTemplateTokens(tokens, true) {
+			return nil, syntax
+		}
+	}
+	if err != nil || hasTemplateTokens(tokens, false) {
+		return nil, ErrTemplate
 	}
 	builder := &yamlBuilder{anchors: make(map[string]*yamlValue)}
+	offset := int64(start)
 	for line := range bytes.Lines(document) {
 		builder.lineOffsets = append(builder.lineOffsets, offset)
-		builder.indents = append(builder.indents, int64(len(line)-len(bytes.TrimLeft(line, " "))))
+		builder.textOffsets = append(builder.textOffsets, offset+int64(len(line)-len(bytes.TrimLeft(line, " "))))
 		offset += int64(len(line))
 	}
-	root = builder.buildValue(file.Docs[0].Body)
-	if root.weight() > maxWeight {
-		return nil
+	root = builder.buildValue(parsed.Docs[0].Body)
+	if builder.unknownAliasLine > 0 {
+		return nil, syntaxError(builder.unknownAliasLine, "an alias has no anchor above it")
+	} else if root.weight() > maxWeight {
+		return nil, errTooHeavy
 	}
-	return root
+	return root, nil
 }
 
-// maxNestingPerLine returns an upper bound on the number of sequences and mappings that begin on
-// any one line.
-func maxNestingPerLine(document []byte) (deepest int) {
-	for line := range bytes.Lines(document) {
-		n := 0
-		for _, symbol := range []string{"[", "{", "- ", "? ", ": "} {
-			n += bytes.Count(line, []byte(symbol))
+// hasTemplateTokens reports whether a value or a key begins with {{ or {%. If inPlainText is set,
+// these may also stand inside an unquoted scalar. Quoted and block scalars do not count, because
+// dashboards and alerts have templates of their own.
+func hasTemplateTokens(tokens token.Tokens, inPlainText bool) bool {
+	return slices.ContainsFunc(tokens, func(t *token.Token) bool {
+		if t.Type == token.MappingStartType && t.Next != nil {
+			return t.Next.Type == token.MappingStartType || strings.HasPrefix(t.Next.Value, "%")
 		}
-		deepest = max(deepest, n)
-	}
-	return deepest
+		isBlock := t.PreviousType() == token.LiteralType || t.PreviousType() == token.FoldedType
+		return inPlainText && t.Type == token.StringType && !isBlock && IsTemplate([]byte(t.Value))
+	})
 }
 
-// maxBracketDepth returns the largest number of brackets and braces that are open at once, ignoring
-// those in strings and comments.
-func maxBracketDepth(tokens token.Tokens) (deepest int) {
-	lists, mappings := 0, 0
+// measureTokens returns the number of keys, and an upper bound on the number of collections that
+// begin on one line or whose brackets are open at once.
+func measureTokens(tokens token.Tokens) (keys, nesting int) {
+	lists, mappings, line, onLine := 0, 0, 0, 0
 	for _, t := range tokens {
+		if t.Position.Line != line {
+			line, onLine = t.Position.Line, 0
+		}
 		switch t.Type {
 		case token.SequenceStartType:
 			lists++
@@ -184,17 +218,25 @@ func maxBracketDepth(tokens token.Tokens) (deepest int) {
 			mappings++
 		case token.MappingEndType:
 			mappings = max(mappings-1, 0)
+		case token.MappingValueType:
+			keys++
+			fallthrough
+		case token.SequenceEntryType, token.MappingKeyType:
+			if lists+mappings == 0 { // inside brackets, these do not nest
+				onLine++
+			}
 		}
-		deepest = max(deepest, lists+mappings)
+		nesting = max(nesting, lists+mappings, onLine)
 	}
-	return deepest
+	return keys, nesting
 }
 
 // A yamlBuilder converts the parser's syntax tree into yamlValues.
 type yamlBuilder struct {
-	lineOffsets, indents []int64 // byte offset and indentation of each line
-	anchors              map[string]*yamlValue
-	mergedFields         int
+	lineOffsets, textOffsets []int64 // byte offset of each line, before and after its indentation
+	anchors                  map[string]*yamlValue
+	mergedFields             int
+	unknownAliasLine         int // the first line with an alias that has no anchor, or 0
 }
 
 func (b *yamlBuilder) offsetOf(line, column int) int64 {
@@ -213,7 +255,11 @@ func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 		b.anchors[node.Name.GetToken().Value] = v
 		return v
 	case *ast.AliasNode:
-		return b.anchors[node.Value.GetToken().Value]
+		v, isDefined := b.anchors[node.Value.GetToken().Value]
+		if !isDefined {
+			b.unknownAliasLine = cmp.Or(b.unknownAliasLine, node.Start.Position.Line)
+		}
+		return v
 	case *ast.TagNode:
 		return b.buildValue(node.Value)
 	case *ast.MappingNode:
@@ -229,11 +275,8 @@ func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 		}
 		return v
 	case *ast.LiteralNode:
-		v := &yamlValue{text: node.Value.Value}
-		for line := node.Start.Position.Line; line < len(b.lineOffsets); line++ {
-			v.lineOffsets = append(v.lineOffsets, b.lineOffsets[line]+b.indents[line])
-		}
-		return v
+		firstLine := min(node.Start.Position.Line, len(b.textOffsets))
+		return &yamlValue{text: node.Value.Value, lineOffsets: b.textOffsets[firstLine:]}
 	}
 	token := node.GetToken()
 	_, null := node.(*ast.NullNode)
@@ -249,6 +292,9 @@ func (b *yamlBuilder) buildMapping(entries []*ast.MappingValueNode) *yamlValue {
 	mapping := &yamlValue{}
 	var merged []*yamlValue
 	for _, entry := range entries {
+		if anchored, ok := entry.Key.(*ast.AnchorNode); ok {
+			b.buildValue(anchored)
+		}
 		inner := b.buildValue(entry.Value)
 		if _, merges := entry.Key.(*ast.MergeKeyNode); !merges {
 			key := entry.Key.GetToken()

@@ -113,8 +113,22 @@
 
 # A quote is missing in the file of n3, so the capture script could not copy it.
 - run: whatif --without n3 invalid-file-of-a-running-node/not-toml.tar.gz
-  exit: [0, 1, 3]
-  says: ['n3.toml: the capture could not copy this configuration file: invalid TOML']
+  exit: [1]
+  says: ['n3.toml: the capture could not copy this configuration file: invalid TOML', setting-unusable]
+
+# That script did not record whose file it was.
+- run: whatif --without n1 invalid-file-of-a-running-node/not-toml.tar.gz
+  exit: [1]
+
+# Edited: today's script records the name, so only that node is refused.
+- run: whatif --without n1 invalid-file-of-a-running-node/not-toml.tar.gz
+  edit: &named
+    - {files: capture.json, replace: invalid TOML, with: invalid TOML in line 12 for the node n3}
+  exit: [0]
+- run: whatif --without n3 invalid-file-of-a-running-node/not-toml.tar.gz
+  edit: *named
+  exit: [1]
+  says: ['The configuration of n3 is not valid TOML', 'in line 12']
 
 # The file of n3 has an invalid duration.
 - run: whatif --without n3 invalid-file-of-a-running-node/bad-duration.tar.gz

@@ -1,0 +1,70 @@
+package commands_test
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testpath"
+)
+
+// Each configuration or manifest that cannot be used is tried as an argument, in the folder of a
+// capture, and in a search that finds it outside a capture.
+func TestCheck_NamesUnusableSettings(t *testing.T) {
+	t.Parallel()
+	const (
+		compose = "services:\n  restate:\n    image: restatedev/restate:1.8.1\n    hostname: n1\n"
+		pod     = "apiVersion: v1\nkind: Pod\nspec:\n  containers:\n  - image: restatedev/restate:1.8.1\n"
+		name    = "cluster-name = 'shop'\n"
+	)
+	padding := strings.Repeat("# "+strings.Repeat("x", 1021)+"\n", 4097)
+	for title, test := range map[string]struct {
+		file, content, says string
+		exitInCapture       int
+	}{
+		"missing quotes":       {"n1.toml", name + "node-name = n1\n", `(?s)n1.toml:2:1.*needs\s+quotes`, 1},
+		"first line":           {"restate.toml", "cluster-name 'shop'\n", `restate.toml:1:|line\s+1`, 1},
+		"TOML 1.1":             {"restate.toml", name + "a = {\n}\n", `(?s)restate.toml:2:1.*TOML\s+1\.0`, 1},
+		"placeholder":          {"restate.toml", name + "force-node-id = ${ID}\n", `restate.toml:2:1`, 1},
+		"large configuration":  {"restate.toml", name + padding, `limit\s+of\s+4\s+MiB`, 3},
+		"many settings":        {"restate.toml", name + strings.Repeat("[[a]]\n", 5000), `limit\s+of\s+8192`, 3},
+		"tab":                  {"compose.yaml", compose + "\tports: []\n", `compose.yaml:5:1`, 3},
+		"unknown alias":        {"compose.yaml", compose + "    environment: *shared\n", `compose.yaml:5:1`, 3},
+		"override":             {"compose.override.yaml", "services:\n  restate:\n    ports: [\n", `override.yaml:3:1`, 3},
+		"second document":      {"all.yaml", "kind: Secret\n---\n" + pod + "   env: []\n", `all.yaml:8:1`, 3},
+		"large manifest":       {"all.yaml", "apiVersion: v1\nkind: Secret\n" + padding + "---\n" + pod, `limit\s+of\s+4\s+MiB`, 3},
+		"Jinja":                {"restate.toml.j2", "{% if a %}\n" + name + "{% endif %}\n", `j2: a template`, 0},
+		"markup in TOML":       {"restate.toml", "cluster-name = {{ a }}\n", `toml: a template`, 0},
+		"Helm":                 {"pod.yaml", "{{- if .Values.a }}\n" + pod + "{{- end }}\n", `yaml: a template`, 0},
+		"markup in an image":   {"pod.yaml", strings.Replace(pod, "1.8.1", "{{ .Values.tag }}", 1), `yaml: a template`, 0},
+		"markup in a variable": {"compose.yaml", compose + "    environment: {RESTATE_NODE_NAME: '{{ a }}'}\n", `yaml: a template`, 0},
+	} {
+		t.Run(title, func(t *testing.T) {
+			root := t.TempDir()
+			for _, capture := range []string{"prod", "repo/prod"} {
+				for _, document := range []string{"nodes_config.json", "bifrost_config.json"} {
+					content := readFile(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), document)
+					addFile(t, filepath.Join(root, capture, document), []byte(content))
+				}
+			}
+			for _, folder := range []string{"prod", "repo", "repo/deploy"} {
+				addFile(t, filepath.Join(root, folder, test.file), []byte(test.content))
+			}
+			for _, argument := range []string{"repo/deploy/" + test.file, "prod"} {
+				code, stdout, stderr := runCLI(t, nil, "check", filepath.Join(root, argument))
+				if !regexp.MustCompile(test.says).MatchString(stdout + stderr) {
+					t.Errorf("check %s printed no match of %s:\n%s%s", argument, test.says, stdout, stderr)
+				}
+				if argument == "prod" && code != test.exitInCapture {
+					t.Errorf("check prod exited with %d, want %d", code, test.exitInCapture)
+				} else if argument != "prod" && code == 0 {
+					t.Errorf("check %s passed, want a failure", argument)
+				}
+			}
+			if code, stdout, stderr := runCLI(t, nil, "check", filepath.Join(root, "repo")+"/..."); code != 0 {
+				t.Errorf("the search exited with %d, want 0:\n%s%s", code, stdout, stderr)
+			}
+		})
+	}
+}

@@ -1,0 +1,138 @@
+package evidence
+
+import (
+	"bytes"
+	"errors"
+	"path"
+	"strings"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// detectServerConfig detects the TOML configuration of a server.
+func detectServerConfig(file *inputFile) decoder {
+	whole := file.smallText()
+	config := serverconfig.ParseFile(file.Source, whole)
+	if config == nil {
+		return nil
+	}
+	return textDecoder(file, func(r *Reader) {
+		// The capture script copies the file that a server reads, so a placeholder in it is a fault.
+		if !file.named && !file.mounted && !r.capture.Record.hasCopied(file.Name) && serverconfig.IsTemplate(whole) {
+			r.addUnparsedSettings(file, serverconfig.ErrTemplate)
+			return
+		}
+		file.addContent(contentServerConfig)
+		// a URL may contain a password
+		file.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@"))
+		r.capture.Configs = append(r.capture.Configs, config)
+	})
+}
+
+// detectInvalidServerConfig detects a server configuration that is a template, is too large, or is
+// not valid TOML. The last is a fault of its node, unless the user passed the file as an argument.
+func detectInvalidServerConfig(file *inputFile) decoder {
+	name := string(file.Name)
+	if !file.mayBeText() && !file.startsWithMarkup() || documents.IsMarkup(name) || documents.IsSourceCode(name) ||
+		file.Size > maxAuxiliaryFileSize && path.Ext(name) != ".toml" {
+		return nil
+	}
+	config, err := serverconfig.ParseInvalidFile(file.Source, file.settingsText())
+	switch {
+	case err == nil:
+		return nil
+	case config == nil || file.named:
+		return func(r *Reader) { r.addUnparsedSettings(file, err) }
+	}
+	return func(r *Reader) {
+		file.unparsedSettings = err
+		file.addContent(contentServerConfig)
+		r.capture.Configs = append(r.capture.Configs, config)
+	}
+}
+
+// configMapPattern matches a file that starts like a Kubernetes manifest, and has a ConfigMap.
+var configMapPattern = text.LazyRegexp(`\A(?:\s|---|#.*\n)*(?:(?:apiVersion|kind):(?s:.*?))?kind: *["']?ConfigMap`)
+
+// detectManifestWithText detects a manifest of servers that has a ConfigMap. The text of a ConfigMap
+// can resemble any other format, as when a runbook quotes restatectl.
+func detectManifestWithText(file *inputFile) decoder {
+	mayBeManifest := file.named || documents.IsYAML(string(file.Name))
+	if !mayBeManifest || !configMapPattern().Match(file.smallText()) {
+		return nil
+	}
+	servers, err := serverconfig.ParseManifest(file.Source, file.whole)
+	if len(servers) == 0 {
+		return nil
+	}
+	return manifestDecoder(file, servers, err)
+}
+
+// detectDeployment detects a compose file, Kubernetes manifests, or input for the Helm chart.
+func detectDeployment(file *inputFile) decoder {
+	name := string(file.Name)
+	isJSON := file.isJSON() && !file.startsWithMarkup()
+	mayBeManifest := file.named || hasConfigExtension(name)
+	mayBeTemplate := documents.IsYAML(strings.TrimSuffix(name, path.Ext(name))) // such as compose.yaml.j2
+	if !mayBeManifest && !mayBeTemplate || file.Size > maxAuxiliaryFileSize && (isJSON || !documents.IsYAML(name)) {
+		return nil
+	}
+	whole := file.settingsText()
+	if file.isJSON() && !bytes.Contains(whole, []byte("image")) && !bytes.Contains(whole, []byte("apiVersion")) {
+		return nil // spares documents the YAML parser
+	}
+	servers, err := serverconfig.ParseManifest(file.Source, whole)
+	isTemplate := errors.Is(err, serverconfig.ErrTemplate)
+	_, isSyntax := errors.AsType[*serverconfig.SyntaxError](err)
+	isBrokenObject := isSyntax && bytes.Contains(file.scanner.Lookahead(shortSniffSize), []byte(`"apiVersion"`))
+	if errors.Is(err, serverconfig.ErrNotManifest) || isJSON && len(servers) == 0 && !isBrokenObject ||
+		!mayBeManifest && !isTemplate {
+		return nil
+	}
+	return manifestDecoder(file, servers, err)
+}
+
+// manifestDecoder returns the decoder for the results of serverconfig.ParseManifest. It returns nil
+// for a file of another program that cannot be parsed, unless the user passed it as an argument.
+func manifestDecoder(file *inputFile, servers []*serverconfig.Server, err error) decoder {
+	switch {
+	case err == nil:
+		return func(r *Reader) {
+			file.addContent(contentDeployment)
+			r.capture.DeploymentFiles = append(r.capture.DeploymentFiles, file.Source)
+			r.capture.Configs = append(r.capture.Configs, servers...)
+		}
+	case errors.Is(err, serverconfig.ErrNotRendered) && !file.named:
+		return func(r *Reader) { r.metadata.AddGap(documents.SkippedInput(file.Name, err.Error())) }
+	case file.named, serverconfig.MayConfigureServer(file.Head(MaxTextSize)),
+		errors.Is(err, serverconfig.ErrTemplate) && bytes.Contains(bytes.ToLower(file.whole), []byte("restate")):
+		return func(r *Reader) { r.addUnparsedSettings(file, err) }
+	}
+	return nil
+}
+
+// settingsText returns the content of a configuration or a manifest. Of a file that is too large, it
+// returns just enough to exceed the limit.
+func (f *inputFile) settingsText() []byte {
+	if f.Size > maxAuxiliaryFileSize {
+		return f.Head(maxAuxiliaryFileSize + 1)
+	}
+	return f.content(maxAuxiliaryFileSize)
+}
+
+// addUnparsedSettings records the gap for a server configuration or a manifest that cannot be used
+// because of err. A file without a mistake and within the limits, such as a template, is only skipped,
+// unless the user passed it as an argument.
+func (r *Reader) addUnparsedSettings(file *inputFile, err error) {
+	file.unparsedSettings = err
+	gap := documents.Gap{Source: file.Name, Reason: err.Error(), Cause: documents.CauseOf(err)}
+	if syntax, ok := errors.AsType[*serverconfig.SyntaxError](err); ok {
+		file.HasSecrets = true
+		gap.Pos, gap.Reason = new(file.Pos(syntax.Offset, "")), syntax.Problem
+	} else if !errors.Is(err, errors.ErrUnsupported) && !file.named {
+		gap.Cause = documents.Skipped
+	}
+	r.metadata.AddGap(gap)
+}

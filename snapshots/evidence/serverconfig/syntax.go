@@ -1,0 +1,53 @@
+package serverconfig
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/text"
+)
+
+// A SyntaxError is the first mistake in a TOML or YAML text.
+type SyntaxError struct {
+	// Line is counted from 1, and begins at the byte Offset.
+	Line   int
+	Offset int64
+	// Problem may quote a key or a character of the text.
+	Problem string
+	// IsAtPlaceholder is set if the mistake is a placeholder such as ${ID}. The start script of a
+	// container may fill it in.
+	IsAtPlaceholder bool
+}
+
+// Error implements error.
+func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Problem) }
+
+func newSyntaxError(content []byte, line int, problem string) *SyntaxError {
+	parts := bytes.SplitAfterN(content, []byte("\n"), max(line, 1))
+	fromLineOn := parts[len(parts)-1]
+	return &SyntaxError{Line: len(parts), Offset: int64(len(content) - len(fromLineOn)), Problem: problem}
+}
+
+// ErrTemplate means that a tool has to fill in a file before Restate or Kubernetes can read it.
+var ErrTemplate = errors.New("a template: render it first, for example with helm template, and check the result")
+
+// templatePattern matches {{ }} or {% %} outside of a comment.
+var templatePattern = text.LazyRegexp(`(?m)^[^#\n]*\{(?:\{(?s:.*?)\}|%(?s:.*?)%)\}`)
+
+// IsTemplate reports whether content has the markup of Helm, Jinja or a similar tool.
+func IsTemplate(content []byte) bool { return templatePattern().Match(content) }
+
+// swarmFieldPattern matches the markup that Docker Swarm itself expands when it starts a container.
+var swarmFieldPattern = text.LazyRegexp(`\{\{ *\.(?:Service|Node|Task)\.`)
+
+// isTemplate reports whether the image or a setting of the container has the markup of a template.
+// In quotes, or after other text, such markup is valid YAML.
+func (w *workload) isTemplate() bool {
+	return IsTemplate([]byte(w.image)) || slices.ContainsFunc(w.variables, func(v variable) bool {
+		return strings.HasPrefix(v.name, envPrefix) && IsTemplate([]byte(v.value)) &&
+			!swarmFieldPattern().MatchString(v.value)
+	})
+}
