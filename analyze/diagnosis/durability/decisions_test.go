@@ -129,6 +129,7 @@ func TestCovered_Decisions(t *testing.T) {
 			c.Live.Nodes = []evidence.NodeStatus{{ID: 1, State: evidence.Alive}, {ID: 3, State: state}}
 		}))
 	}
+	noLeader := inReplica(1, func(r *replicaRow) { r.EffectiveMode = cluster.Follower })
 	emptyRepository := inCapture(func(c *evidence.Capture) {
 		c.Origin.OtherKinds = append(c.Origin.OtherKinds, documents.SnapshotRepository)
 	})
@@ -167,6 +168,8 @@ func TestCovered_Decisions(t *testing.T) {
 		{"gap, leader may be uploading", all(gap, uploading), unknown},
 		{"gap, leader was sampled later",
 			all(gap, uploading, inReplica(1, func(r *replicaRow) { r.SampledLSN = 100 })), no},
+		{"gap, no leader", all(gap, thirdReplica(evidence.Dead), noLeader), unknown},
+		{"gap, no leader, and no worker is out of sight", all(gap, noLeader), no},
 		{"gap, live replica did not report", all(gap, thirdReplica(evidence.Alive)), unknown},
 		{"gap, dead replica did not report", all(gap, thirdReplica(evidence.Dead)), no},
 		{"gap, its leader has no replica now", all(gap, threeSegments, sequencedBy(1, 3)), unknown},

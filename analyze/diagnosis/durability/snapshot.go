@@ -207,7 +207,7 @@ func (s *Sources) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 		return false
 	}
 	mayBeCreator := func(replica evidence.ProcessorStatus) bool { return s.mayHaveCreatedSnapshot(&replica, lsn) }
-	if slices.ContainsFunc(s.processors, mayBeCreator) || s.hasUnreportedReplica() {
+	if slices.ContainsFunc(s.processors, mayBeCreator) || s.hasUnreportedReplica() || s.mayFollowUnseenLeader() {
 		return false
 	}
 	if len(s.model.Workers) == 1 && s.model.capture.EffectiveMetadata().Nodes.MaxID() == 1 {
@@ -231,6 +231,21 @@ func (s *Sources) allSequencersHaveReplicas(lsn cluster.LSN) bool {
 		}
 	}
 	return false // the segment that contained lsn has left the chain
+}
+
+// mayFollowUnseenLeader reports whether some replica is active, none is the leader, and a worker that
+// does not count as alive reported no replica. That worker may be the leader, behind a network
+// partition. The chain need not name it, because a new leader can write through the sequencer of the
+// previous one (Restate 1.7.12).
+func (s *Sources) mayFollowUnseenLeader() bool {
+	isActive := func(replica evidence.ProcessorStatus) bool { return replica.ReplayStatus == cluster.ReplayActive }
+	leads := func(replica evidence.ProcessorStatus) bool { return replica.EffectiveMode == cluster.Leader }
+	isUnseen := func(id cluster.NodeID) bool {
+		node := s.model.capture.Live.Node(id)
+		return node != nil && node.State != evidence.Alive && s.processorOn(id) == nil
+	}
+	return slices.ContainsFunc(s.processors, isActive) && !slices.ContainsFunc(s.processors, leads) &&
+		slices.ContainsFunc(s.model.Workers, isUnseen)
 }
 
 // hasUnreportedReplica reports whether a live member of the replica set did not report the status

@@ -224,3 +224,15 @@
   exit: [1]
   json: {obstacle: start-unsafe}
   never: [config set]
+
+# N1 led partition 3, created a snapshot, and the log was trimmed to it. Then N1, N2 and the client were cut off from the other
+# nodes. N1 is now a follower, and reports no archived LSN. The bucket has the snapshot.
+- run: check former-leader-in-minority.tar.gz
+  exit: [1]
+  says: [OUTAGE]
+  never: [trimmed without a usable snapshot, only usable replica]
+
+# The snapshots of partition 1 were deleted, and the capture lists the bucket.
+- run: check snapshots-of-one-partition-deleted.tar.gz
+  exit: [1]
+  says: [trim-gap]
