@@ -269,12 +269,10 @@ func (m *model) lostMembers() []cluster.NodeID {
 	return remedies.RecordHolders(index)
 }
 
-// stoppedWithoutData returns, in ascending order, the nodes in the storage state data-loss that the
-// capture does not show running.
-func (m *model) stoppedWithoutData() []cluster.NodeID {
-	return snapshots.NodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
-		return node.StorageState.AwaitsRepair() && !m.wasSeenRunning(node.ID)
-	}))
+// nodesWithoutData returns, in ascending order, the nodes in the storage state data-loss. That
+// includes those that run, because a capture may have caught one start of a crash loop.
+func (m *model) nodesWithoutData() []cluster.NodeID {
+	return snapshots.NodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool { return node.StorageState.AwaitsRepair() }))
 }
 
 // The remaining preconditions keep a step from putting foreign or old state into service.

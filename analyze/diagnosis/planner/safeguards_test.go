@@ -111,7 +111,7 @@ func TestSafeguards_Decisions(t *testing.T) {
 
 		{"an emptied node is stopped", all(emptied, given.Down(5)), provisioning, true},
 		{"an emptied node may be stopped", all(emptied, export), provisioning, true},
-		{"an emptied node runs", all(sealed, emptied, given.Records(0, 5)), provisioning, false},
+		{"an emptied node runs", all(sealed, emptied, given.Records(0, 5)), provisioning, true},
 		{"an emptied node is stopped beside damage", all(damaged, emptied, given.Down(5)), staysStopped, true},
 		{"an emptied node runs beside damage", all(damaged, emptied, given.Records(0, 5)), staysStopped, false},
 		{"a plan may start the emptied node", all(emptied, given.Down(5)), staysStopped, false},

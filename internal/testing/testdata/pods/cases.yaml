@@ -123,3 +123,12 @@
   exit: [0]
   says: ['restate-lint upgrade --rollback-to \S+ NEW-CAPTURE']
   never: ['\| sh']
+
+# restate-0 (N1) has a new volume, is marked data-loss, and is in a crash loop. One of its starts, which last about a second,
+# fell into the first capture. The second was taken 20 seconds later.
+- run: check emptied-pod-in-crash-loop/starting.tar.gz
+  exit: [1]
+  says: [do not set N1 to provisioning]
+- run: check emptied-pod-in-crash-loop/later.tar.gz
+  exit: [1]
+  says: [do not set N1 to provisioning]
