@@ -110,10 +110,11 @@ func (p precondition) unless(isExempt func(*model, message.Args) bool) *precondi
 }
 
 // canSealNow reports whether all serving logs can be sealed in the captured cluster, without any
-// start. Otherwise no advice that lacks the precondition sealCanFinish may suggest a new node.
+// start or repair. Otherwise no advice that lacks the precondition sealCanFinish may suggest a new
+// node. During a network partition, a log may serve although it is not known to accept writes.
 func (m *model) canSealNow() bool {
 	captured := model{simulator: m.simulator}
-	return sealCanFinish.holds(&captured, message.Args{}) != sim.No
+	return !m.status.Has(health.CannotSeal) && sealCanFinish.holds(&captured, message.Args{}) != sim.No
 }
 
 // returnedMembersAreUp guards the step that spreads the logs over the log servers that have come
