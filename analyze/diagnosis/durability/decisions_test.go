@@ -271,6 +271,46 @@ func TestMissing_Decisions(t *testing.T) {
 	}
 }
 
+// The log servers have lost the LSNs 91 to 100 of the open segment, which both replicas have applied.
+func TestLastCopies_Decisions(t *testing.T) {
+	endLost := all(threeSegments, stored(2, 10, 10, 10),
+		inServerRows(2, func(r *serverRow) { r.Sealed, r.GlobalTail = true, 21 }, 1, 2, 3))
+	leaderLacks := replicaAt(1, 90, 80)
+	for _, row := range []struct {
+		name                   string
+		change                 change
+		want                   nodeIDs
+		isStranded, needsFlush bool
+	}{
+		{"healthy", threeSegments, nil, false, false},
+		{"the end of the log is lost", endLost, nodeIDs{1, 2}, false, false},
+		{"lost, without a repository", all(endLost, noRepository, trimmedTo(0)), nodeIDs{1, 2}, false, true},
+		{"lost, and only the follower has it", all(endLost, leaderLacks), nodeIDs{2}, true, true},
+		{"only the follower has it, on disk", all(endLost, leaderLacks, replicaAt(2, 100, 100)), nodeIDs{2}, true, false},
+		{"lost, but in the snapshot", all(endLost, snapshotAt(100)), nil, false, false},
+		{"lost, but a server did not report", all(endLost, noServerRows(2, 3)), nil, false, false},
+		{"the servers may still be storing it",
+			all(endLost, inServerRows(2, func(r *serverRow) { r.Sealed = false }, 3)), nil, false, false},
+		{"the replicas are in a segment that the chain lacks",
+			all(threeSegments, replicaAt(1, 120, 80), inServerRows(2, func(r *serverRow) { r.Sealed = true }, 1, 2, 3)), nil, false, false},
+		{"a sealed segment lacks records", recordsLost, nil, false, false},
+		{"sealed, without a repository", all(recordsLost, noRepository, trimmedTo(0)), nil, false, true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			partition := modelAfter(t, row.change).Partition(0)
+			if got := partition.LastCopies(); !slices.Equal(got, row.want) {
+				t.Errorf("LastCopies() = %v, want %v", got, row.want)
+			}
+			if got := partition.IsStranded(); got != row.isStranded {
+				t.Errorf("IsStranded() = %t, want %t", got, row.isStranded)
+			}
+			if got := partition.NeedsFlush(); got != row.needsFlush {
+				t.Errorf("NeedsFlush() = %t, want %t", got, row.needsFlush)
+			}
+		})
+	}
+}
+
 // The replica starts on N3.
 func TestStartOn_Decisions(t *testing.T) {
 	fromLog := func(possible durability.Tristate, after cluster.LSN) durability.Start {

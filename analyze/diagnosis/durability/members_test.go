@@ -17,7 +17,7 @@ func TestNeededForReplay_IgnoresReplicaThatStartsWithoutStore(t *testing.T) {
 	for name, mayStillStart := range map[string]bool{"overdue": false, "just placed": true} {
 		t.Run(name, func(t *testing.T) {
 			model := durability.New(capture, func(cluster.PartitionID, cluster.NodeID) bool { return mayStillStart })
-			got := model.Partition(0).NeededForReplay(func(id cluster.NodeID) bool { return id != 1 })
+			got, _ := model.Partition(0).NeededForReplay(func(id cluster.NodeID) bool { return id != 1 })
 			if want := []cluster.NodeID{1}; !slices.Equal(got, want) {
 				t.Errorf("NeededForReplay() = %v, want %v", got, want)
 			}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -27,44 +29,61 @@ func TestCannotReplay_Decisions(t *testing.T) {
 		})
 	}
 	type nodes = []cluster.NodeID
+	type danger struct {
+		Nodes     nodes
+		IsCertain bool
+	}
+	needs := func(ids ...cluster.NodeID) danger { return danger{ids, true} }
+	mayNeed := func(ids ...cluster.NodeID) danger { return danger{ids, false} }
+	var none danger
+	twoOfThree := given.All(given.SealedOn(3, 4, 5), given.Flushed(0, 0))
 	for _, row := range []struct {
 		name string
 		fact given.Fact
-		want nodes
+		want danger
 	}{
-		{"nothing is flushed", grown, nodes{5}},
+		{"nothing is flushed", grown, needs(5)},
 		{"the host of the member is off",
-			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.HostOff(5), given.Flushed(0, 0)), nodes{5}},
+			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.HostOff(5), given.Flushed(0, 0)), needs(5)},
 		{"the member responds to the capture, but is cut off from its peers",
-			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0), cutOff(5)), nodes{5}},
-		{"the member runs", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), nil},
-		{"the leader has flushed the segment", given.All(grown, given.Flushed(100, 0)), nil},
-		{"the follower has flushed the segment", given.All(grown, given.Flushed(0, 100)), nil},
-		{"the flush lacks the last record", given.All(grown, given.Flushed(99, 0)), nodes{5}},
-		{"a snapshot exists, but no replica would load it", given.All(grown, given.Snapshot(100)), nodes{5}},
-		{"replicas below the trim point load a snapshot", given.All(grown, given.TrimPoint(50), given.Snapshot(100)), nil},
-		{"that snapshot lacks the last record", given.All(grown, given.TrimPoint(50), given.Snapshot(99)), nodes{5}},
-		{"that snapshot is not seen", given.All(grown, given.TrimPoint(50)), nil},
-		{"another member runs", given.All(grown, given.SealedOn(4, 5)), nil},
-		{"both members are down", given.All(grown, given.SealedOn(4, 5), given.Down(4)), nodes{4, 5}},
-		{"the member has lost its data", given.All(grown, given.Storage("data-loss", 5)), nodes{5}},
-		{"the member is disabled", given.All(grown, given.Storage("disabled", 5)), nodes{5}},
-		{"the member is removed", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0), given.Removed(5)), nodes{5}},
+			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0), cutOff(5)), needs(5)},
+		{"the member runs", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), none},
+		{"the leader has flushed the segment", given.All(grown, given.Flushed(100, 0)), none},
+		{"the follower has flushed the segment", given.All(grown, given.Flushed(0, 100)), none},
+		{"the flush lacks the last record", given.All(grown, given.Flushed(99, 0)), needs(5)},
+		{"a snapshot exists, but no replica would load it", given.All(grown, given.Snapshot(100)), needs(5)},
+		{"replicas below the trim point load a snapshot", given.All(grown, given.TrimPoint(50), given.Snapshot(100)), none},
+		{"that snapshot lacks the last record", given.All(grown, given.TrimPoint(50), given.Snapshot(99)), needs(5)},
+		{"that snapshot is not seen", given.All(grown, given.TrimPoint(50)), mayNeed(5)},
+		{"another member runs", given.All(grown, given.SealedOn(4, 5)), none},
+		{"both members are down", given.All(grown, given.SealedOn(4, 5), given.Down(4)), needs(4, 5)},
+		{"the member has lost its data", given.All(grown, given.Storage("data-loss", 5)), needs(5)},
+		{"the member is disabled", given.All(grown, given.Storage("disabled", 5)), needs(5)},
+		{"the member is removed", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0), given.Removed(5)), needs(5)},
 		{"the member is removed, and the leader has flushed",
-			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(100, 0), given.Removed(5)), nil},
+			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(100, 0), given.Removed(5)), none},
 		{"a row lacks the durable LSN",
-			given.All(grown, replicas(func(p []evidence.ProcessorStatus) { p[1].ReportsDurableLSN = false })), nil},
-		{"the follower does not finish starting", given.All(grown, followerStarts), nodes{5}},
-		{"it starts on a node that has run for long", given.All(grown, followerStarts, uptime(time.Hour)), nodes{5}},
-		{"it may be reopening its store after a restart", given.All(grown, followerStarts, uptime(time.Second)), nil},
-		{"it starts beside a leader that has flushed", given.All(grown, given.Flushed(100, 0), followerStarts), nil},
+			given.All(grown, replicas(func(p []evidence.ProcessorStatus) { p[1].ReportsDurableLSN = false })), mayNeed(5)},
+		{"the follower does not finish starting", given.All(grown, followerStarts), needs(5)},
+		{"it starts on a node that has run for long", given.All(grown, followerStarts, uptime(time.Hour)), needs(5)},
+		{"it may be reopening its store after a restart", given.All(grown, followerStarts, uptime(time.Second)), mayNeed(5)},
+		{"it starts beside a leader that has flushed", given.All(grown, given.Flushed(100, 0), followerStarts), none},
 		{"a running replica has no row",
-			given.All(grown, given.Capture(func(c *evidence.Capture) { c.Live.Processors = c.Live.Processors[:1] })), nil},
-		{"only metadata", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.OnlyMetadata), nil},
+			given.All(grown, given.Capture(func(c *evidence.Capture) { c.Live.Processors = c.Live.Processors[:1] })), mayNeed(5)},
+		{"one of three members is removed", given.All(twoOfThree, given.Removed(5)), none},
+		{"two of three members are removed", given.All(twoOfThree, given.Removed(4, 5)), mayNeed(4, 5)},
+		{"two of three members are down", given.All(twoOfThree, given.Down(4, 5)), mayNeed(4, 5)},
+		{"two of three are drained and off",
+			given.All(twoOfThree, given.Storage("read-only", 4, 5), given.HostOff(4, 5)), mayNeed(4, 5)},
+		{"one is removed, and one is down", given.All(twoOfThree, given.Removed(4), given.Down(5)), mayNeed(4, 5)},
+		{"two are removed, and the leader has flushed", given.All(twoOfThree, given.Removed(4, 5), given.Flushed(100, 0)), none},
+		{"only metadata", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.OnlyMetadata), none},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if got := Assess(given.Cluster(t, row.fact)).NodesWith(CannotReplay); !slices.Equal(got, row.want) {
-				t.Errorf("a crash needs the disks of %v, want %v", got, row.want)
+			condition := Assess(given.Cluster(t, row.fact)).Find(CannotReplay)
+			got := danger{condition.Nodes, len(condition.Partitions) > len(condition.UncertainPartitions)}
+			if diff := cmp.Diff(row.want, got); diff != "" {
+				t.Errorf("the danger of a crash differs (-want +got):\n%s", diff)
 			}
 		})
 	}

@@ -24,6 +24,8 @@ type Condition struct {
 	Nodes      []cluster.NodeID      `json:"nodes,omitempty"`
 	Logs       []cluster.LogID       `json:"logs,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	// UncertainPartitions are those of Partitions that CannotReplay may affect, but need not.
+	UncertainPartitions []cluster.PartitionID `json:"uncertain_partitions,omitempty"`
 	// Peers are the nodes from which Nodes are unreachable, or for which they wait.
 	Peers    []cluster.NodeID `json:"peers,omitempty"`
 	Document documents.Kind   `json:"document,omitempty"`

@@ -88,9 +88,10 @@ const (
 	// never finished its first start. There is one condition for each such node, with its registered
 	// address in Name.
 	VoterUnreached Kind = "voter-unreached"
-	// CannotReplay means that Partitions serve requests now, but could not start again after a crash.
-	// Their replicas hold some records only in memory, and the only log servers that store these
-	// records are Nodes, which are down or cut off.
+	// CannotReplay means that Partitions serve requests now, but may not start again after a crash.
+	// Their replicas may hold some records only in memory, and the only log servers that store these
+	// records may be Nodes, which are down, cut off, absent or emptied. That is certain for the
+	// Partitions that are not among UncertainPartitions.
 	CannotReplay Kind = "cannot-replay"
 	// CannotSeal means that Logs accept writes, but that a new leader could not seal their open
 	// segments. Nodes are the nodeset members that the seal lacks, which are down or cut off.

@@ -219,7 +219,7 @@ func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals
 		mustPrecede := func(action actions.Action) bool {
 			if definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore ||
 				action.Kind == actions.SetAsideOtherCluster || goal.Fault.Kind == health.CannotReplay ||
-				goal.Fault.Kind == health.NodesUnconnected {
+				definitionOf(action.Kind).savesReplicas() || goal.Fault.Kind == health.NodesUnconnected {
 				return true
 			}
 			repairsNodes := isNodeRepair(goal.Fault, action) || remedies.IsExitRemedy(action.Kind)
@@ -228,6 +228,12 @@ func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals
 		goals = append(goals, remedies.Goal{Actions: lists.Filter(goal.Actions, mustPrecede)})
 	}
 	return goals
+}
+
+// SavingSteps returns those of steps that write to disk what only running replicas have. A gate that
+// does not print the whole plan must still print these.
+func SavingSteps(steps []actions.Step) []actions.Step {
+	return lists.Filter(steps, func(step actions.Step) bool { return definitionOf(step.Action).savesReplicas() })
 }
 
 // isNodeRepair reports whether an action for the fault repairs impaired nodes, and does not merely

@@ -72,7 +72,7 @@ func (d *definition) preconditions() []*precondition {
 		all = slices.Concat(requires(metadataIsIntact), all)
 	}
 	if d.takesDown != noDowntime && !d.onlyPreserves {
-		all = slices.Concat(all, requires(sequencersAreSpared))
+		all = slices.Concat(requires(d.lastCopiesKeepRunning()), all, requires(sequencersAreSpared))
 	}
 	return all
 }

@@ -263,7 +263,7 @@ var logsAreComplete = logsPrecondition(
 
 // incompleteLogs returns the logs that lack records which a replica has applied.
 func incompleteLogs(model *model) []cluster.LogID {
-	return model.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
+	return model.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 || p.IsStranded() })
 }
 
 // localLogsAreInPlace requires that no partition has moved away from its local log. Measured with

@@ -227,14 +227,15 @@ var onlyOldSegmentsRemain = &precondition{
 // in memory, which no capture shows: see docs/contributing/absent-nodes.md.
 
 const (
-	onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
-	flushCommand       = "restatectl storage compact --database partition-store"
+	onlyInMemoryReason      = "The running replicas have some old records only in memory, and a crash would lose them."
+	maybeOnlyInMemoryReason = "Some old records may be only in the memory of the replicas, and a crash would lose them."
+	flushCommand            = "restatectl storage compact --database partition-store"
 )
 
 // replicasAreSaved requires that a snapshot or a flush has saved the records that running replicas
-// have only in memory (health.CannotReplay). Measured with Restate 1.8.1: the replicas of a node
-// that joined before the snapshot never caught up. The precondition also applies during an outage,
-// because the condition lists only the partitions that still serve.
+// have only in memory (see remedies.SaveReplicasActions). Measured with Restate 1.8.1: the replicas
+// of a node that joined before the snapshot never caught up. The precondition also applies during an
+// outage, because the running replicas keep their memory.
 var replicasAreSaved = establishedBy("No step saves the records that only the running replicas have.",
 	func(model *model, _ message.Args) actions.List {
 		if areReplicasSaved(model, message.Args{}) {
@@ -244,8 +245,39 @@ var replicasAreSaved = establishedBy("No step saves the records that only the ru
 	})
 
 func areReplicasSaved(model *model, _ message.Args) bool {
-	return model.hasDone(actions.SnapshotReplicas, actions.FlushReplicas) ||
-		model.snapshotted.includes(model.status.Find(health.CannotReplay).Partitions...)
+	unsaved := model.status.Find(health.CannotReplay).Partitions
+	if model.status.Has(health.RecordsLost) {
+		unsaved = lists.SortedUnion(unsaved, model.status.Evidence().Durability.PartitionsWhere((*durability.Partition).NeedsFlush))
+	}
+	return model.hasDone(actions.SnapshotReplicas, actions.FlushReplicas) || model.snapshotted.includes(unsaved...)
+}
+
+// lastCopiesKeepRunning returns the precondition that the step of d takes down no node whose replica
+// has the only copy of acknowledged writes (see durability.Partition.LastCopies). A snapshot
+// establishes it, if the replica is the leader and the workers already share a repository.
+func (d *definition) lastCopiesKeepRunning() *precondition {
+	atStake := func(model *model, args message.Args) []cluster.PartitionID {
+		if !model.status.Has(health.RecordsLost) {
+			return nil
+		}
+		downtime := d.downtime(model, args.Nodes)
+		return model.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
+			stops := downtime.AnyNode && len(p.LastCopies()) > 0 || lists.Overlap(downtime.Nodes, p.LastCopies())
+			return stops && (p.IsStranded() || !model.snapshotted.includes(p.ID))
+		})
+	}
+	return &precondition{
+		holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(atStake(model, args)) == 0) },
+		establish: func(model *model, args message.Args) actions.List {
+			if repositoryIsShared.holds(model, args) == sim.No { // setting one up takes restarts
+				return nil
+			}
+			return actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(atStake(model, args)...))
+		},
+		instead: func(model *model, _ message.Args) actions.Action {
+			return remedies.KeepLastCopiesAction(model.status.Evidence())
+		},
+	}
 }
 
 // lostSegmentsAreDropped requires that Args.Logs no longer contain a segment whose only member is
@@ -417,9 +449,13 @@ func varyUrgentSnapshot(entry *definition, model *model, args *message.Args) mes
 
 // varyUrgentSave returns an extra sentence for the steps that write the state of running replicas
 // to disk or to a snapshot. It says that the step is needless if Args.Nodes return soon. The result
-// is nil if one of these nodes has lost its records, or if starting a node is unsafe.
-func varyUrgentSave(_ *definition, model *model, args *message.Args) message.Message {
-	if model.isStartUnsafe() || lists.Overlap(args.Nodes, model.status.NodesWith(health.UnderReplicated)) {
+// is nil if one of these nodes may have lost its records, or if starting a node is unsafe.
+func varyUrgentSave(entry *definition, model *model, args *message.Args) message.Message {
+	if len(model.status.Find(health.CannotReplay).UncertainPartitions) > 0 {
+		entry.reason = maybeOnlyInMemoryReason
+	}
+	emptied := model.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)
+	if model.isStartUnsafe() || len(args.Nodes) == 0 || lists.Overlap(args.Nodes, emptied) {
 		return nil
 	}
 	return args.Format("This is needless if you expect {nodes} back at any moment.")

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -107,6 +108,7 @@ var hasRepository = withDestinations(durability.SharedDestination)
 
 func TestSaveReplicas_Decisions(t *testing.T) {
 	snapshot, flush := []actions.Kind{actions.SnapshotReplicas}, []actions.Kind{actions.FlushReplicas}
+	oneOfThree := given.All(given.SealedOn(3, 4, 5), given.Down(4))
 	for _, row := range []struct {
 		name   string
 		fact   given.Fact
@@ -121,6 +123,12 @@ func TestSaveReplicas_Decisions(t *testing.T) {
 		{"a start is unsafe", nil, both(hasRepository, withCondition(health.StartUnsafe)), snapshot},
 		{"data may be foreign", nil, both(hasRepository, withCondition(health.MixedDisks)), nil},
 		{"the leader has flushed", given.Flushed(100, 0), hasRepository, nil},
+		{"a member remains", oneOfThree, hasRepository, snapshot},
+		{"a member remains, no repository", oneOfThree, withDestinations(durability.NoDestination), flush},
+		{"a member remains, a start is unsafe", oneOfThree, both(hasRepository, withCondition(health.StartUnsafe)),
+			[]actions.Kind{actions.CreateMissingSnapshots}},
+		{"a member remains, a start is unsafe, a snapshot is ahead", oneOfThree,
+			both(withCondition(health.SnapshotsAhead), withCondition(health.StartUnsafe)), nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := modelOf(t, given.All(onlyMemberDown, row.fact), row.change).status
@@ -151,6 +159,24 @@ func TestSaveReplicas_PrecedesNewNodesAndFollowsTheEndOfAnOutage(t *testing.T) {
 				t.Errorf("the plan differs (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+// Whatever the catalog offers, no step that takes a node down may be taken on the follower N2, which
+// has writes that the restored log server lacks.
+func TestLastCopies_NoActionStopsTheirNode(t *testing.T) {
+	for name, want := range map[string]sim.Tristate{"capture": sim.No, "before": sim.Yes} {
+		captured := capturedModel(health.Assess(testcapture.Open(t, "lost-disks/follower-ahead-of-restored-log/"+name+".tar.gz")))
+		for _, entry := range catalog {
+			if downtime := entry.downtime(&captured, nodeList{2}); entry.onlyPreserves || !downtime.AnyNode && !slices.Contains(downtime.Nodes, 2) {
+				continue
+			}
+			t.Run(name+"/"+string(entry.kind), func(t *testing.T) {
+				if got := entry.lastCopiesKeepRunning().holds(&captured, message.Nodes(2)); got != want {
+					t.Errorf("lastCopiesKeepRunning holds: %v, want %v", got, want)
+				}
+			})
+		}
 	}
 }
 
@@ -213,7 +239,7 @@ func TestReplicasHaveLostRecords_Decisions(t *testing.T) {
 
 // The order is the one that lost no write on Restate 1.8.1. N5 is a member of the open segment too.
 func TestDropLostSegments_Order(t *testing.T) {
-	grown := given.GrownFrom(5, []int{1, 2, 5})
+	grown := given.All(given.GrownFrom(5, []int{1, 2, 5}), given.Flushed(900, 900))
 	const snapshot, move, drop = actions.CreateMissingSnapshots, actions.MoveLogWrites, actions.DropLostSegments
 	for _, row := range []struct {
 		name   string

@@ -240,9 +240,9 @@ func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []actions.S
 		// Snapshots fail, and so stay in the plan, until the workers have restarted with a destination.
 		mayNeedRestart := step.Action == actions.CreateMissingSnapshots && steps[i].MayNeedUngatedRestarts
 		switch {
-		case !step.SharesPathWith(steps[i]), entry.isFallback:
+		case !step.SharesPathWith(steps[i]), entry.isFallback && !entry.savesReplicas():
 		case step.Action == actions.CaptureOnNode: // health.Status.ExceptionFor decides which evidence a restart needs
-		case entry.leavesNoTrace(), mayNeedRestart:
+		case entry.leavesNoTrace(), mayNeedRestart, entry.savesReplicas(): // a capture may lack the durable LSNs
 			unverifiable = append(unverifiable, step)
 		default:
 			pending = append(pending, step)

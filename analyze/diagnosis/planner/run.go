@@ -306,9 +306,13 @@ func ranks(list actions.List) []int {
 // There are two exceptions. An action that warns against restarts (RiskRestart) sorts directly
 // after RecaptureNodes, so that the operator reads the warning before the repairs. A NoKnownRepair
 // action that warns against a command (RiskCommand) sorts before the final steps, which refer the
-// operator to another report.
+// operator to another report. If the warning is about the last copies of some partitions, the flush
+// that saves these copies still comes before it.
 func rankOf(action *actions.Action) int {
 	const spacing = 4 // leaves a rank on either side of each kind, and one halfway to the next
+	if action.Kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart && len(action.Args.Partitions) > 0 {
+		return spacing*definitionOf(actions.FlushReplicas).index + spacing/2
+	}
 	if action.Risk == actions.RiskRestart {
 		return spacing*definitionOf(actions.RecaptureNodes).index + spacing/2
 	}

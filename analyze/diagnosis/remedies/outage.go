@@ -235,6 +235,7 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 		case state.Leader == sim.NoNode && len(t.evidence.Durability.Partition(id).AheadOfLog) > 0:
 			// Do not restart: a replica that is parked because it is ahead of its log stays parked, and its
 			// restart can move the partition to a replica with older state.
+		case len(t.evidence.Durability.Partition(id).LastCopies()) > 0: // no restart brings lost records back
 		case state.Leader == sim.NoNode:
 			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
 			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)

@@ -271,3 +271,46 @@
   exit: [1, 3]
   json:
     captures.0.plan.0.action: capture-separately
+
+# Replication 1, no repository. N3 was drained, and removed before a trim. A digest showed that six records of loglet 2_3 were
+# only on N3, although no node had been down.
+- run: check single-copy-before-a-trim/removed.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.action: flush-replicas
+    'captures.0.health.conditions.#(kind=="cannot-replay").uncertain_partitions': [0, 2]
+  says: [may not start again, '(?s)storage compact.*--log-replication.*worker\.snapshots\.destination']
+- run: removable N2 single-copy-before-a-trim/removed.tar.gz
+  exit: [1]
+  says: ['(?s)storage compact.*worker\.snapshots\.destination']
+- run: whatif --without N2 single-copy-before-a-trim/removed.tar.gz
+  exit: [1]
+  says: [storage compact]
+- run: whatif --replication 2 single-copy-before-a-trim/removed.tar.gz
+  exit: [0]
+  says: ['(?s)storage compact.*config set']
+- run: upgrade --to 1.8.1 single-copy-before-a-trim/removed.tar.gz
+  exit: [1]
+  says: [storage compact]
+
+# A node was then added, and the replication raised. The new replica of partition 2 stalls.
+- run: check --steps single-copy-before-a-trim/new-replica-stalls.tar.gz
+  exit: [1]
+  says: ['(?s)storage compact.*worker\.snapshots\.destination']
+
+# N2 then lost power without a flush. Partition 2 is down, and 98 of 470 acknowledged writes are out of reach.
+- run: check --steps single-copy-before-a-trim/crashed.tar.gz
+  exit: [1]
+  says: [OUTAGE, force-node-id = 3]
+
+# Replication 2, no repository. N2 was removed before a trim, and every record has a copy on another member.
+- run: check --steps one-of-three-removed.tar.gz
+  exit: [1]
+  says: [snapshots create]
+  never: [storage compact]
+
+# N2 and N4 were removed before a trim, and the stores were flushed. A power cut of all nodes then lost none of 425 writes.
+- run: check --steps two-removed-and-stores-flushed.tar.gz
+  exit: [1]
+  says: [snapshots create]
+  never: [storage compact]

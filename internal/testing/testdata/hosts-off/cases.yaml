@@ -86,14 +86,14 @@
 - run: check --steps only-copy-stopped/dead.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, raise-replication, replace-lost-node]
+    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, snapshot-replicas, raise-replication, replace-lost-node]
     'captures.0.plan.#(action=="raise-replication").checks': [starts-succeeded]
   says: ['(?s)Check that N2 is up.*config set', 'log-single-copy']
   never: ['OUTAGE']
 - run: check only-copy-stopped/drained.tar.gz
   exit: [0]
   json:
-    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, check-again, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#.action': [snapshot-replicas, start-nodes, check-again, no-known-repair]
   says: ['cannot be sealed', 'old disk of N2 is gone']
   never: ['OUTAGE', 'logs reconfigure', 'Finish removing']
 - run: removable N2 only-copy-stopped/drained.tar.gz

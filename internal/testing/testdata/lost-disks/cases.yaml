@@ -187,3 +187,23 @@
   says: ['Meanwhile: Keep all disks and snapshots']
   json:
     'captures.0.plan.#(action=="preserve-cluster").action': preserve-cluster
+
+# N1 has the only log server, and was started on a copy of its volume that was 40 seconds old. Only the followers on N2 have the
+# writes since then. After a restart of N1 and N2, all eight replicas stayed in `starting`.
+- run: check follower-ahead-of-restored-log/capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.action: flush-replicas
+    'captures.0.plan.#(action=="restart-nodes")': null
+  says: [log-records-lost, Do not restart N2, Keep the disk of N2, only on N2]
+- run: removable N1 follower-ahead-of-restored-log/capture.tar.gz
+  exit: [1]
+  says: [Do not restart N2, storage compact]
+- run: whatif --without N2 follower-ahead-of-restored-log/capture.tar.gz
+  exit: [1]
+  says: [Do not restart N2, storage compact]
+
+# The same cluster, just before N1 was killed.
+- run: check follower-ahead-of-restored-log/before.tar.gz
+  exit: [0, 1]
+  never: [log-records-lost, Do not restart N2, Keep the disk of N2]

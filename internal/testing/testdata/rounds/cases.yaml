@@ -18,7 +18,7 @@
 - run: check restarted-node-is-not-back.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, replace-lost-node, check-again]
+    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, flush-replicas, replace-lost-node, check-again]
 
 # n3 has the admin role, and was started with a dead metadata address. It joined only after the address
 # was corrected and it was restarted.
@@ -144,8 +144,8 @@
 - run: check node-down-beside-removed-one.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage!="separate")#.action': [start-nodes, replace-lost-node, check-again]
-    'captures.0.plan.1.command': restate-lint removable N1 NEW-CAPTURE
+    'captures.0.plan.#(stage!="separate")#.action': [start-nodes, flush-replicas, replace-lost-node, check-again]
+    'captures.0.plan.2.command': restate-lint removable N1 NEW-CAPTURE
   says: ['any old disk of N4', 'Keep the disk of N1', 'do not start N1 or N4 with an empty disk or from a backup']
 - run: removable N1 node-down-beside-removed-one.tar.gz
   exit: [1]
@@ -203,7 +203,7 @@
 - run: check lost-node-blocks-the-trim.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage!="separate")#.action': [start-nodes, replace-lost-node, check-again]
+    'captures.0.plan.#(stage!="separate")#.action': [start-nodes, snapshot-replicas, replace-lost-node, check-again]
 - run: removable N3 lost-node-blocks-the-trim.tar.gz
   exit: [1]
   json:

@@ -647,7 +647,7 @@
 - run: upgrade --to 1.8 removed-node-during-rollout.tar.gz
   exit: [1]
   says: ['1\. Start N4', check --steps]
-  never: ['(?m)^\s+2\. ']
+  never: ['(?m)^\s+3\. ']
 
 # N1 and N2 run 1.8.1, and N3 runs 1.7.12. N2 was killed 3 s after each start, as by a memory limit.
 # It then started on 1.7.12, the rollback was completed, and none of 1,127 writes was lost.
