@@ -315,7 +315,7 @@ func TestFinish_TableLogsIsCompleteOnlyWithWholeChains(t *testing.T) {
 
 func TestBuildCachedMetadata_PrefersMoreRowsThenHigherVersion(t *testing.T) {
 	head, tail := segmentRow(0, 0, 1), segmentRow(0, 1, 9)
-	cached := buildCachedMetadata([]*CachedTable{
+	cached, _ := buildCachedMetadata([]*CachedTable{
 		tableOf(t, documents.LiveLogs, cluster.Version(2), head, tail),
 		tableOf(t, documents.LiveLogs, cluster.Version(1), head, tail),
 		tableOf(t, documents.LiveLogs, cluster.Version(3), tail),

@@ -13,51 +13,70 @@ type PartialMetadata struct {
 	Loglets []*Loglet
 	// Presence returns whether a node id is registered, as far as the tables prove it.
 	Presence func(cluster.NodeID) Presence
+	// NodesVersion is the highest version of the nodes configuration that a table states, or 0.
+	NodesVersion uint64
 	// HasAllNodes is set if the tables list every registered node.
 	HasAllNodes bool
 	// LacksNodesets is set if a table of loglets was shortened, or has an unreadable nodeset.
 	LacksNodesets bool
 }
 
-// PastedLoglets returns the loglets to check in a capture that contains tables pasted from the
-// output of restatectl in place of a missing document. The caller can look up their members with
-// s.Presence. The loglets come from the log metadata if that was captured, and otherwise from the
-// pasted tables. The result is nil if s.Partial is nil.
+// PastedLoglets returns the loglets to check apart from the two documents. The caller can look up
+// their members with s.Presence. They include s.Later.Loglets. If pasted tables replace a missing
+// document, they also include all loglets of the log metadata, or else all those of the tables.
 func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 	if s.Partial == nil {
-		return nil
+		return s.Later.Loglets
 	}
 	if s.Logs == nil {
 		return s.Partial.Loglets
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
-			if segment.Nodeset() == nil {
-				continue
+			if segment.Nodeset() != nil {
+				loglets = append(loglets, log.loglet(i))
 			}
-			loglet := &Loglet{
-				ID:      cluster.NewLogletID(log.ID, segment.Index),
-				Sealed:  !log.IsOpen(i),
-				Nodeset: segment.Nodeset(),
-				Pos:     log.MemberPos(i, 0),
-			}
-			if segment.Placement != nil {
-				loglet.Sequencer, loglet.Replication = segment.Sequencer, segment.Placement.Replication
-			}
-			loglets = append(loglets, loglet)
 		}
 	}
-	return loglets
+	return append(loglets, s.Later.Loglets...)
+}
+
+// loglet returns segment i, which must have a nodeset, as a Loglet.
+func (l *Log) loglet(i int) *Loglet {
+	segment := &l.Segments[i]
+	loglet := &Loglet{
+		ID:      cluster.NewLogletID(l.ID, segment.Index),
+		Sealed:  !l.IsOpen(i),
+		Nodeset: segment.Nodeset(),
+		Pos:     l.MemberPos(i, 0),
+	}
+	if segment.Placement != nil {
+		loglet.Sequencer, loglet.Replication = segment.Sequencer, segment.Placement.Replication
+	}
+	return loglet
 }
 
 // Presence returns whether the node with the given id is registered, disabled, removed or unknown,
-// or Unverified if the capture cannot tell. It consults pasted tables only if the captured nodes
-// configuration does not decide the question.
+// or Unverified if the capture cannot tell. It prefers the SQL table "nodes" if that is newer than
+// the nodes configuration, and consults pasted tables only if neither decides the question.
 func (s *Snapshot) Presence(id cluster.NodeID) Presence {
-	switch class := s.Nodes.Class(id); {
-	case s.Nodes.Member(id).State.HoldsNoData():
+	switch {
+	case s.Later.joined[id]:
+		return Unverified
+	case !s.hasNewerCachedNodes() || s.Nodes.Get(id) == nil:
+		return s.presenceIn(s.Nodes, id)
+	case s.Cached.Nodes.Get(id) == nil: // the table omits the tombstone
+		return Removed
+	}
+	return s.presenceIn(s.Cached.Nodes, id)
+}
+
+// presenceIn is like Presence for one version of the nodes configuration, which may be nil.
+func (s *Snapshot) presenceIn(nodes *NodesConfiguration, id cluster.NodeID) Presence {
+	switch class := nodes.Class(id); {
+	case nodes.Member(id).State.HoldsNoData():
 		return Disabled
-	case s.Nodes.Member(id).HasUnknownState():
+	case nodes.Member(id).HasUnknownState():
 		return Unverified
 	case class == cluster.Registered:
 		return Registered
@@ -65,7 +84,7 @@ func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 		return RemovedOrUnknown
 	case class == cluster.Removed:
 		return Removed
-	case class == cluster.Unknown && s.Nodes != nil:
+	case class == cluster.Unknown && nodes != nil:
 		return Unknown
 	case s.Partial != nil:
 		return s.Partial.Presence(id)

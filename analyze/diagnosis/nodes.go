@@ -225,5 +225,8 @@ func unreferencedUnknownNodes(capture *evidence.Capture, ids NodeList) NodeList 
 		return nil
 	}
 	index := noderefs.ForNodes(capture.Snapshot, unregistered...)
-	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Lookup(id).IsInUse() })
+	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool {
+		isMember := func(l *snapshots.Loglet) bool { return slices.Contains(l.Nodeset, id) }
+		return index.Lookup(id).IsInUse() || slices.ContainsFunc(capture.Later.Loglets, isMember)
+	})
 }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
@@ -21,28 +23,61 @@ import (
 // data loss, and their steps only collect evidence.
 func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 	return func(pass *lint.Pass) {
-		snapshot := pass.Snapshot
-		byMember := make(map[cluster.NodeID][]*snapshots.Loglet)
-		for _, loglet := range snapshot.PastedLoglets() {
-			for _, id := range loglet.Nodeset {
-				if slices.Contains(presences, snapshot.Presence(id)) {
-					byMember[id] = append(byMember[id], loglet)
-				}
+		reportLoglets(pass, absentMembers(pass.Snapshot, pass.Snapshot.PastedLoglets(), presences...))
+	}
+}
+
+// logletsByMember maps absent nodes to the loglets whose nodesets contain them.
+type logletsByMember map[cluster.NodeID][]*snapshots.Loglet
+
+// absentMembers returns the members of the given loglets that have one of the given presences.
+func absentMembers(s *snapshots.Snapshot, loglets []*snapshots.Loglet, presences ...snapshots.Presence) logletsByMember {
+	members := make(logletsByMember)
+	for _, loglet := range loglets {
+		for _, id := range loglet.Nodeset {
+			if slices.Contains(presences, s.Presence(id)) {
+				members[id] = append(members[id], loglet)
 			}
 		}
-		for id, loglets := range lists.SortedEntries(byMember) {
-			reportPastedMember(pass, id, loglets)
-		}
 	}
+	return members
+}
+
+// take removes the node refs.ID from m, and returns those of its loglets that refs lacks.
+func (m logletsByMember) take(refs *noderefs.NodeRefs) []*snapshots.Loglet {
+	loglets := m[refs.ID]
+	if len(loglets) == 0 {
+		return nil
+	}
+	delete(m, refs.ID)
+	stored := lists.SortedUnion(refs.Nodesets.IDs())
+	return lists.Filter(loglets, func(l *snapshots.Loglet) bool { return !lists.HasSorted(stored, l.ID) })
+}
+
+func reportLoglets(pass *lint.Pass, members logletsByMember) {
+	for id, loglets := range lists.SortedEntries(members) {
+		reportPastedMember(pass, id, loglets)
+	}
+}
+
+// recaptureLater is the action for a reference that only newer input than the documents shows. The
+// repair needs the whole chain, with its trim point.
+var recaptureLater = actions.Action{
+	Kind: actions.Recapture,
+	Do: message.New("Capture or export the cluster again, and follow the new report. " +
+		"The metadata has changed since it was read."),
 }
 
 // reportPastedMember reports the loglets whose nodesets contain the absent node id.
 func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots.Loglet) {
 	affected := segmentsOf(loglets)
-	notSealed := segmentsOf(lists.Filter(loglets, func(l *snapshots.Loglet) bool { return !l.Sealed })).Len()
-	needed := noderefs.Tally{Open: notSealed, Sealed: affected.Len() - notSealed}
+	needed := withLoglets(noderefs.Tally{}, loglets)
 	if pass.Snapshot.Logs == nil { // the paste may omit the later segments of a log
-		needed.Open, needed.Undetermined = 0, notSealed
+		needed.Open, needed.Undetermined = 0, needed.Open
+	}
+	repair := actions.List{recaptureLater}
+	if pass.Snapshot.Partial != nil {
+		repair = advice.ExportMetadata(pass.Snapshot)
 	}
 	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], needed), lint.Finding{
 		Subject:  lint.Subject{Node: &id},
@@ -53,8 +88,16 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots
 			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, " +
 			"not a cluster failure.",
 		Pos:     loglets[0].Pos,
-		Actions: advice.ExportMetadata(pass.Snapshot),
+		Actions: repair,
 	})
+}
+
+// withLoglets returns the tally with the given loglets added.
+func withLoglets(tally noderefs.Tally, loglets []*snapshots.Loglet) noderefs.Tally {
+	open := segmentsOf(lists.Filter(loglets, func(l *snapshots.Loglet) bool { return !l.Sealed })).Len()
+	tally.Open += open
+	tally.Sealed += segmentsOf(loglets).Len() - open
+	return tally
 }
 
 func segmentsOf(loglets []*snapshots.Loglet) lint.Set {

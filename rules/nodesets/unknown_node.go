@@ -42,16 +42,19 @@ func checkUnknownNode(pass *lint.Pass) {
 	index := references.Where(pass, func(m cluster.Member) bool {
 		return m.Class == cluster.Unknown || m.WasNeverLogServer()
 	})
+	later := absentMembers(pass.Snapshot, pass.Snapshot.Later.Loglets, snapshots.Unknown)
 	for _, id := range index.ReferencedNodes() {
 		if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
-			reportUnknownMember(pass, refs)
+			reportUnknownMember(pass, refs, later.take(refs))
 		}
 	}
+	reportLoglets(pass, later)
 }
 
 // reportUnknownMember reports the segments whose nodesets contain refs.ID. That id is either
-// missing from the nodes configuration, or belongs to a node that was never a log server.
-func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
+// missing from the nodes configuration, or belongs to a node that was never a log server. For
+// later, see reportAbsentMember.
+func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs, later []*snapshots.Loglet) {
 	segment := references.WorstSegment(pass, refs.Nodesets)
 	finding := lint.Finding{Expected: "a nodeset of registered nodes"}
 	if placement := segment.Metadata().Placement; placement != nil {
@@ -67,12 +70,12 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 			One:  "was a log server until a node without that role reused its id",
 			Many: "were log servers until nodes without that role reused their ids",
 		}
-		reportAbsentMember(pass, refs, says, finding)
+		reportAbsentMember(pass, refs, later, says, finding)
 		return
 	}
 	finding.Why = "The unknown member may have records, and never responds, " +
 		"so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
-	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, finding))
+	reportAbsentMember(pass, refs, later, isUnknown, withUnknownNodeActions(pass, refs, finding))
 }
 
 // withUnknownNodeActions adds the remediation for the unknown node refs.ID to finding, and returns

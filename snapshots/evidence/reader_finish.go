@@ -41,12 +41,15 @@ func (r *Reader) Capture() *Capture {
 	capture.recordUnknownValues()
 	r.recordNewerNodeTables()
 
+	pasted := capture.pastedMetadata()
 	if capture.Nodes != nil && capture.Logs != nil {
 		capture.Pasted = nil
+	} else {
+		capture.Partial = pasted
 	}
-	capture.setPartialMetadata()
 	capture.describeOrigin()
 	capture.setTrimPoints()
+	capture.FindLaterReferences(pasted)
 	if capture.Origin.ExpectsMetadata() {
 		capture.setMetadataStore()
 	}

@@ -363,12 +363,14 @@ func (c *Capture) recordNewerNodeTable(tables *pasted.Output) {
 	c.Gaps = append(c.Gaps, gap)
 }
 
-// setPartialMetadata makes the facts in c.Pasted available to the nodeset rules.
-func (c *Capture) setPartialMetadata() {
+// pastedMetadata returns the facts in c.Pasted that the nodeset rules need, or nil if there are none.
+func (c *Capture) pastedMetadata() *snapshots.PartialMetadata {
 	if c.Pasted == nil {
-		return
+		return nil
 	}
-	c.Partial = &snapshots.PartialMetadata{
+	version, _ := c.Pasted.NodesVersion()
+	return &snapshots.PartialMetadata{
+		NodesVersion:  version,
 		Loglets:       c.Pasted.Loglets(),
 		Presence:      c.Pasted.Presence,
 		HasAllNodes:   c.Pasted.HasAllNodes(),

@@ -314,3 +314,30 @@
   exit: [1]
   says: [snapshots create]
   never: [storage compact]
+
+# Edited: log 0 got segment 5 during the capture, so only the table logs has it. Its nodeset has the removed N4.
+- run: check removed-member-in-newest-segment.tar.gz
+  exit: [1]
+  json: {'captures.0.findings.#(severity=="error")#.fingerprint': [nodeset-removed-node@node/N4]}
+  says: ['loglet 0_5', 'sql-logs\.json']
+- run: upgrade --to latest removed-member-in-newest-segment.tar.gz
+  exit: [1]
+  says: [nodeset-removed-node]
+- run: removable N4 removed-member-in-newest-segment.tar.gz
+  exit: [1]
+# The same with a member that was never registered.
+- run: check --rule nodeset-* removed-member-in-newest-segment.tar.gz
+  edit: &unknownMember [{files: sql-logs.json, replace: N4, with: N9}]
+  exit: [1]
+  json: {'captures.0.findings.#.fingerprint': [nodeset-unknown-node@node/N9]}
+- run: upgrade --to latest removed-member-in-newest-segment.tar.gz
+  edit: *unknownMember
+  exit: [1]
+  says: [nodeset-unknown-node]
+- run: removable N9 removed-member-in-newest-segment.tar.gz
+  edit: *unknownMember
+  exit: [1]
+# The same with a registered member.
+- run: check removed-member-in-newest-segment.tar.gz
+  edit: [{files: sql-logs.json, replace: N4, with: N2}]
+  exit: [0]

@@ -1,0 +1,132 @@
+package snapshots
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// LaterReferences are the references to absent nodes that the two documents of a capture lack, and
+// that its SQL tables or its pasted output show. Such input may have been read after the documents.
+type LaterReferences struct {
+	// Loglets are the untrimmed loglets with an absent member, sorted by id. Either the log metadata
+	// lacks the loglet, or the member became absent after the nodes configuration was read.
+	Loglets []*Loglet
+	// Unsettled lists, in ascending order, the members about which only a new export can give a full
+	// answer. A member may merely have joined or left between two reads, or it is absent from a loglet
+	// that Snapshot.EffectiveMetadata lacks, so that no quorum accounts for it.
+	Unsettled []cluster.NodeID
+
+	joined map[cluster.NodeID]bool // see noteIfJoined
+}
+
+// FindLaterReferences sets s.Later. pasted holds the pasted tables of the capture, and may be nil.
+// Call it once, after s.Partial and the trim points are set.
+//
+// Older input proves nothing, because a trim may have deleted its segments since. A segment is
+// examined only if its table has at least the version of the log metadata, or if it comes after the
+// last segment of its log.
+func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
+	if s.Logs == nil || pasted == nil && s.Cached.Nodes == nil && len(s.logTables) == 0 {
+		return
+	}
+	later, effective := &s.Later, s.EffectiveMetadata().Logs
+	isAbsent := cluster.OncePerNode(func(id cluster.NodeID) bool { return s.Presence(id).IsAbsent() })
+	hasLeft := func(id cluster.NodeID) bool { return isAbsent(id) && !s.presenceIn(s.Nodes, id).IsAbsent() }
+	hasLaterMember := func(loglet cluster.LogletID, nodeset []cluster.NodeID) (found bool) {
+		for _, id := range nodeset {
+			if isAbsent(id) && (hasLeft(id) || !s.Logs.lists(loglet, id)) && !s.noteIfJoined(id, pasted) {
+				found = true
+				if !effective.lists(loglet, id) {
+					later.Unsettled = append(later.Unsettled, id)
+				}
+			}
+		}
+		return found
+	}
+
+	hasCurrentTable := false
+	for _, table := range s.logTables {
+		isCurrent := table == s.Logs || table.Document.Version >= max(s.Logs.Document.Version, 1)
+		hasCurrentTable = hasCurrentTable || isCurrent && table.Document.Complete
+		for log, i := range table.untrimmedSegments {
+			id := cluster.NewLogletID(log.ID, log.Segments[i].Index)
+			if (isCurrent || s.Logs.endsBefore(id)) && hasLaterMember(id, log.Segments[i].Nodeset()) {
+				later.Loglets = append(later.Loglets, log.loglet(i))
+			}
+		}
+	}
+	if !hasCurrentTable && s.hasNewerCachedNodes() { // the logs may have been trimmed before a member left
+		for log, i := range s.Logs.untrimmedSegments {
+			later.Unsettled = append(later.Unsettled, lists.Filter(log.Segments[i].Nodeset(), hasLeft)...)
+		}
+	}
+	for _, loglet := range cmp.Or(pasted, new(PartialMetadata)).Loglets {
+		if s.Logs.endsBefore(loglet.ID) && hasLaterMember(loglet.ID, loglet.Nodeset) {
+			later.Loglets = append(later.Loglets, loglet)
+		}
+	}
+	slices.SortStableFunc(later.Loglets, func(a, b *Loglet) int { return cmp.Compare(a.ID, b.ID) })
+	later.Loglets = slices.CompactFunc(later.Loglets, func(a, b *Loglet) bool { return a.ID == b.ID })
+	later.Unsettled = lists.SortedUnion(later.Unsettled)
+}
+
+// noteIfJoined reports whether a member of a later loglet, which is absent from the nodes
+// configuration, has or may have joined after that document was read. It records the member in
+// s.Later. Only a list of nodes from the later input rules out that an unknown member is new.
+func (s *Snapshot) noteIfJoined(id cluster.NodeID, pasted *PartialMetadata) bool {
+	if s.Nodes == nil || s.Later.joined[id] {
+		return s.Later.joined[id]
+	}
+	listed, table, version := Unverified, s.Cached.Nodes, s.Nodes.Document.Version
+	if pasted != nil {
+		listed = pasted.Presence(id)
+	}
+	hasCurrentTable := table != nil && table.Document.Complete && table.Document.Version >= version
+	switch isUnknown := s.Presence(id) == Unknown; {
+	case listed == Registered && (isUnknown || pasted.NodesVersion > uint64(version)):
+	case isUnknown && !hasCurrentTable && !listed.IsAbsent():
+		s.Later.Unsettled = append(s.Later.Unsettled, id)
+	default:
+		return false
+	}
+	if s.Later.joined == nil {
+		s.Later.joined = make(map[cluster.NodeID]bool)
+	}
+	s.Later.joined[id] = true
+	return true
+}
+
+// untrimmedSegments yields the log and the position of each segment that is not below the trim point.
+func (l *Logs) untrimmedSegments(yield func(*Log, int) bool) {
+	for log := range l.All() {
+		for i := range log.Segments {
+			if !log.TrimPoint.Covers(log, i) && !yield(log, i) {
+				return
+			}
+		}
+	}
+}
+
+// lists reports whether l has the segment of the given loglet, with the member in its nodeset.
+func (l *Logs) lists(id cluster.LogletID, member cluster.NodeID) bool {
+	log := l.Get(id.Log())
+	if log == nil {
+		return false
+	}
+	byIndex := func(s Segment, index cluster.SegmentIndex) int { return cmp.Compare(s.Index, index) }
+	i, found := slices.BinarySearchFunc(log.Segments, id.Index(), byIndex)
+	return found && slices.Contains(log.Segments[i].Nodeset(), member)
+}
+
+// endsBefore reports whether the given loglet was created after l was read. Restate never deletes a
+// log, and gives each new segment a higher index than the last.
+func (l *Logs) endsBefore(id cluster.LogletID) bool {
+	log := l.Get(id.Log())
+	if log == nil {
+		return l.Document.Complete
+	}
+	return log.Tail() != nil && log.Tail().Index < id.Index()
+}
