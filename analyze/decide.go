@@ -30,6 +30,9 @@ func (r *Result) FindingsOutcome(criteria Criteria) outcome.Outcome {
 	var worst lint.Severity
 	for finding := range r.Unsuppressed {
 		worst = max(worst, finding.Severity)
+		if finding.MayBeDataLoss {
+			parts = append(parts, outcome.Unchecked(outcome.Inconclusive, "the capture cannot rule out a loss of data"))
+		}
 	}
 	if criteria.Fails(worst) {
 		parts = append(parts, outcome.Fail("a finding has the severity "+worst.String()))

@@ -53,6 +53,9 @@ type Finding struct {
 	// healthy cluster. Unless it is an error, comparisons ignore it, and golden files do not store
 	// it.
 	IsTransient bool
+	// MayBeDataLoss marks a finding that is no error only because the capture cannot show whether
+	// data was lost. Unless it is suppressed, the capture does not pass.
+	MayBeDataLoss bool
 	// IsSymptom marks an outage whose title does not give its cause. Unless another finding
 	// explains it, reports say that the cause is unknown.
 	IsSymptom bool

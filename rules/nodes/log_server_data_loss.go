@@ -183,5 +183,7 @@ func reportPossiblyWiped(pass *diagnosis.Pass, node *snapshots.Node) {
 		Expected: "a log server with its data",
 		Why:      "Either the node lost its disk, or it was down while these segments were written.",
 		Pos:      node.Pos,
+
+		MayBeDataLoss: true,
 	})
 }

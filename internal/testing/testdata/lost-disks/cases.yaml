@@ -67,13 +67,18 @@
 # N3 started on an empty disk, and all nodes restarted later. 453 records had too few copies. N3 reports
 # nothing of four first segments, and only recent records of two other logs.
 - run: check emptied-server-restarted.tar.gz
-  exit: [0]
+  exit: [3]
   json:
     captures.0.health.data: unknown
     'captures.0.health.conditions.#(kind=="possibly-wiped").nodes': [N3]
     captures.0.plan.1.action: trim-logs
+- run: check emptied-server-restarted.tar.gz
+  exit: [3]
+  says: [cannot rule out a loss of data]
+- run: check --rule nodeset-* emptied-server-restarted.tar.gz
+  exit: [0]
 
-# That is only a suspicion, so the gates stay open.
+# That is only a suspicion, and a stop loses no record, so the gates stay open.
 - run: whatif --without N1 emptied-server-restarted.tar.gz
   exit: [0]
 - run: upgrade --rollback-to 1.7.12 emptied-server-restarted.tar.gz

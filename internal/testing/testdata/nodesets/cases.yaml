@@ -37,11 +37,11 @@
     'findings.#(kind=="resolved")': null
     'events.#(fact=="data").entities.0.after': unknown
 - run: check id-reused-empty-disk/after.tar.gz
-  exit: [0]
+  exit: [3]
   json:
     'captures.0.health.conditions.#(kind=="possibly-wiped").nodes': [N3]
 - run: check id-reused-empty-disk/after-digest.tar.gz
-  exit: [0]
+  exit: [3]
   json:
     'captures.0.health.conditions.#(kind=="possibly-wiped").nodes': [N3]
 - run: whatif --without N2 id-reused-empty-disk/after.tar.gz

@@ -175,7 +175,7 @@
 
 # A removed id has returned with an empty disk. Only rows in the memory of the servers hint at that.
 - run: check ../nodesets/id-reused-empty-disk/after-digest.tar.gz
-  exit: [0]
+  exit: [3]
   json:
     'captures.0.plan.#(action=="trim-logs").checks': [round-verified]
 
