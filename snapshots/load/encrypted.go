@@ -3,7 +3,9 @@ package load
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -17,9 +19,13 @@ import (
 // This file has the one rule for encrypted files. Such a file may be a capture if, without its
 // ending, it is named like a document, a status dump or an archive. It is then never skipped
 // silently, and it fails the run unless a readable copy stands in its place. The one exception is
-// an archive that lies apart from the captures (see liesApart), which is only listed as not read.
+// an archive in the working directory that lies apart from the captures (see liesApart), which is
+// only listed as not read.
 
 var errEncrypted = errors.New("is encrypted: decrypt it into the same directory")
+
+// errEncryptedArchive also says what to do about an archive that has nothing to do with Restate.
+var errEncryptedArchive = fmt.Errorf("%w. If it is not a capture, move it, or pass only the captures", errEncrypted)
 
 // The reasons why an encrypted file is listed as not read.
 const (
@@ -102,10 +108,10 @@ func (s *search) reportEncrypted(found []*candidate) (hasErrors bool) {
 		switch {
 		case file.isDecrypted || s.isExtracted(file, found):
 			s.notRead = append(s.notRead, documents.SkippedInput(name, reasonHasCopy))
-		case liesApart(file.loc, found):
+		case isInWorkingDir(file.loc) && liesApart(file.loc, found):
 			s.notRead = append(s.notRead, documents.SkippedInput(name, reasonLiesApart))
 		default:
-			s.reportError(file.loc.displayPath, &PathError{Err: errEncrypted, Depth: s.depth(file.loc)})
+			s.reportError(file.loc.displayPath, &PathError{Err: errEncryptedArchive, Depth: s.depth(file.loc)})
 			hasErrors = true
 		}
 	}
@@ -120,15 +126,22 @@ func (s *search) isExtracted(archive *encryptedFile, found []*candidate) bool {
 		len(s.withRole(s.freeFiles(s.folderAt(s.root, s.root.relative(archive.folder))), roleLog)) > 0
 }
 
-// liesApart reports whether the encrypted archive at loc is unlikely to be a capture. That is so if
-// it lies inside a capture that was found, or higher up than the common parent of all captures.
-// An example is secrets.tar.enc in the root of a repository whose captures lie in a subfolder.
+// isInWorkingDir reports whether the file at loc is an entry of the working directory.
+func isInWorkingDir(loc location) bool {
+	workDir, _ := os.Stat(".")
+	parent, _ := os.Stat(filepath.Dir(loc.diskPath()))
+	return loc.isOnDisk() && os.SameFile(workDir, parent)
+}
+
+// liesApart reports whether the encrypted archive at loc, on disk, is unlikely to be a capture. That
+// is so if it lies inside a capture that was found, or higher up than the common parent of all
+// captures. An example is secrets.tar.enc in the root of a repository whose captures lie in a subfolder.
 func liesApart(loc location, found []*candidate) bool {
 	if len(found) == 0 {
 		return false
 	}
 	places := lists.Map(found, func(c *candidate) string {
-		if loc.isOnDisk() && !c.loc.isOnDisk() { // an archive counts as one capture, opened or not
+		if !c.loc.isOnDisk() { // an archive counts as one capture, opened or not
 			return c.loc.archivePath
 		}
 		return c.loc.fullName()

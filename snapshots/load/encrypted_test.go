@@ -84,13 +84,18 @@ func TestList_EncryptedFile_Decisions(t *testing.T) {
 		"a folder kept for Git":          {"r/c/us/p.tar.gz.gpg", search, fileTree{"r/c/us/p/.gitkeep": ""}, fails},
 		"a folder with notes":            {"r/c/us/p.tar.gz.gpg", search, fileTree{"r/c/us/p/notes.txt": "x"}, fails},
 
-		"an archive at the root":          {"r/secrets.tar.enc", search, nil, listed},
-		"an archive above two folders":    {"r/secrets.tar.enc", search, fileTree{"r/c/eu/q/doc": smallNodes}, listed},
-		"an archive above packed exports": {"r/secrets.tar.enc", search, fileTree{"r/c/a.tar.gz": archive, "r/c/b.tar.gz": archive}, listed},
-		"an archive in a capture":         {capture + "/secrets.tar.enc", search, nil, listed},
-		"an archive in the only capture":  {capture + "/secrets.tar.enc", capture, nil, listed},
-		"an archive among its logs":       {capture + "/logs/old.tar.gz.gpg", capture, nil, listed},
-		"an archive as an argument":       {"r/secrets.tar.enc", "r/secrets.tar.enc", nil, fails},
+		"an archive beside a dated series": {"r/c/p.tar.gz.gpg", "r/c/...", nil, fails},
+		"an archive in the named folder":   {"r/secrets.tar.enc", search, nil, fails},
+		"an archive in a capture":          {capture + "/new.tar.gz.gpg", search, nil, fails},
+		"an archive in the only capture":   {capture + "/new.tar.gz.gpg", capture, nil, fails},
+		"an archive among its logs":        {capture + "/logs/old.tar.gz.gpg", capture, nil, fails},
+		"an archive below the working one": {"r/secrets.tar.enc", "./...", nil, fails},
+		"an archive in the working folder": {"secrets.tar.enc", "./...", nil, listed},
+		"the same above two folders":       {"secrets.tar.enc", "./...", fileTree{"r/c/eu/q/doc": smallNodes}, listed},
+		"the same above packed exports":    {"secrets.tar.enc", "./...", fileTree{"r/a.tar.gz": archive, "r/b.tar.gz": archive}, listed},
+		"the same beside a capture":        {"p.tar.gz.gpg", "./...", fileTree{"q/doc": smallNodes}, fails},
+		"the same beside a packed capture": {"p.tar.gz.gpg", "./...", fileTree{"q.tar.gz": archive}, fails},
+		"the same as an argument":          {"secrets.tar.enc", "secrets.tar.enc", nil, fails},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := fileTree{test.file: "ciphertext", capture + "/nodes_config.json": smallNodes}
