@@ -3,6 +3,7 @@ package snapshots
 import (
 	"cmp"
 	"math"
+	"unicode/utf8"
 
 	"github.com/tidwall/gjson"
 
@@ -43,8 +44,13 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 	n.Fingerprint = text.Uint[cluster.Fingerprint](fingerprint)
 	n.ModifiedAt = text.Uint[cluster.HLC](modified)
 	text.ReportRounded(fingerprint, modified)
+	for _, v := range []text.Value{fingerprint, modified} {
+		if v.Raw == "0" { // any other invalid value was reported above
+			checkPositive(v)
+		}
+	}
 	for feature := range d.Fields.NotNull("features", "feature", false, &n.FeaturesPos).Elements(text.MaxElements) {
-		n.Features = append(n.Features, feature.Text().String())
+		n.Features = append(n.Features, text.Enum(feature.Incidental(), clusterFeatures, ""))
 	}
 	n.decodeNameLookup(d)
 	return n
@@ -147,7 +153,14 @@ func (node *Node) decode(fields *text.Object) {
 	name := fields.Get("name", "name")
 	node.Name = name.Text()
 	node.NamePos = name.Pos()
-	node.Address = fields.NotNull("address", "address", false, &node.AddressPos).Text()
+	address := fields.NotNull("address", "address", false, &node.AddressPos)
+	node.Address = address.Text()
+	if !fields.InRow() {
+		if address.Type == gjson.String && utf8.ValidString(address.Str) { // anything else was reported
+			checkAddress(address)
+		}
+		checkAddress(fields.Optional("ctrl_address", "control address", nil))
+	}
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationPos = generation.Pos()
 	run, ok := documents.DecodeGenerationalNodeID(generation)

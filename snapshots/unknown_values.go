@@ -72,6 +72,11 @@ func (s *Snapshot) findUnknownValues() {
 	s.findUnknownStates(documents.NodesConfig, s.Nodes)
 	s.findUnknownStates(documents.LiveNodes, s.Cached.Nodes)
 	s.findMemberWithoutState()
+	for _, anomaly := range s.Anomalies {
+		if anomaly.Kind == text.UnknownValue && anomaly.IsIncidental {
+			s.addUnknownValue(UnknownValue{Kind: anomaly.Document.Kind, Reason: notUnderstood(anomaly.Subject, anomaly.Value)})
+		}
+	}
 	if s.Logs != nil && s.Logs.DefaultProvider != nil && s.Logs.DefaultProvider.Kind == UnknownKind {
 		const reason = "the default log provider is not understood"
 		s.addUnknownValue(UnknownValue{Kind: documents.BifrostConfig, Reason: reason})
@@ -118,8 +123,8 @@ func (s *Snapshot) findUnknownStates(kind documents.Kind, nodes *NodesConfigurat
 		RecordIfUnknown(s, kind, "storage state", id, node.StorageState, cluster.StorageStates)
 		RecordIfUnknown(s, kind, "worker state", id, node.WorkerState, cluster.WorkerStates)
 		RecordIfUnknown(s, kind, "metadata server state", id, node.MetadataServerState, cluster.MetadataServerStates)
-		if !node.mayHaveRenamedRole() {
-			continue
+		if !node.mayHaveRenamedRole() && !s.NewerRelease().IsZero() {
+			continue // a newer release may add a role, but a known one cannot decode it
 		}
 		for _, role := range node.Roles {
 			RecordIfUnknown(s, kind, "role", id, role, cluster.Roles)

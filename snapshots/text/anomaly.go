@@ -41,6 +41,9 @@ type Anomaly struct {
 	// MissingKey is the name of the missing field if the anomaly is an InvalidValue for a field that
 	// is absent from its object. Otherwise it is "".
 	MissingKey string
+	// IsIncidental is set if no analysis depends on the value. It then matters only that the known
+	// releases of Restate cannot decode it. See Value.Incidental.
+	IsIncidental bool
 
 	field     string // Subject without the node or the log that the value belongs to
 	valueType string // of an InvalidValue; see TypeOf

@@ -28,6 +28,7 @@ type Value struct {
 	label, labelSuffix          string // name for messages, such as "name" and " of N1"
 	pointerPrefix, pointerToken string // prefix and last token of the JSON pointer
 	optional                    bool   // missing or null is not an anomaly
+	isIncidental                bool   // see Incidental
 	source                      *Source
 	anomalies                   *[]Anomaly
 	row                         *Row // the enclosing table row; nil in a document
@@ -123,6 +124,12 @@ func (v Value) WithName(label string, suffix ...string) Value {
 	return v
 }
 
+// Incidental returns a copy of v whose anomalies are marked with Anomaly.IsIncidental.
+func (v Value) Incidental() Value {
+	v.isIncidental = true
+	return v
+}
+
 // InRow reports whether the value is a cell of a table row. Tables print ids, lists and replication
 // properties as strings.
 func (v Value) InRow() bool { return v.row != nil }
@@ -142,7 +149,7 @@ func (v Value) AddAnomaly(anomaly Anomaly) {
 		v.row.Errors = append(v.row.Errors, v.label+" is "+anomaly.Value)
 		return
 	}
-	anomaly.field = cmp.Or(anomaly.field, v.label)
+	anomaly.field, anomaly.IsIncidental = cmp.Or(anomaly.field, v.label), v.isIncidental
 	if !lists.HasRoomFor(*v.anomalies, anomaly, MaxAnomalies, Anomaly.Family) {
 		return
 	}

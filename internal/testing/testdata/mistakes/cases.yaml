@@ -56,3 +56,43 @@
     - {files: nodes_config.json, replace: '"http-ingress", "log-server"', with: '"http-ingress", "logserver"'}
   exit: [3]
   says: ['nodes_config\.json is damaged, and has an unknown value']
+
+# Restate 1.8.1 ignored a document with any of these values, although no rule needs them.
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  exit: [0]
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: nodes_config.json, replace: '("cluster_fingerprint":\s*)\d+', with: '${1}0'}]
+  exit: [1, 3]
+  says: ['cluster fingerprint is 0']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: nodes_config.json, replace: '("modified_at":\s*)\d+', with: '${1}0'}]
+  exit: [1, 3]
+  says: ['modification time is 0']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: nodes_config.json, replace: 'http://', with: 'http:// '}]
+  exit: [1, 3]
+  says: ['address of N\d is']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: nodes_config.json, replace: 'controlled-idempotent-sharding', with: 'sharding'}]
+  exit: [1, 3]
+  says: ['feature is "sharding"']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: nodes_config.json, replace: '"admin",', with: '"admin","operator",'}]
+  exit: [1, 3]
+  says: ['"operator"']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: bifrost_config.json, replace: '("modified_at":\s*)null', with: '${1}"today"'}]
+  exit: [1, 3]
+  says: ['modification time is "today"']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: bifrost_config.json, replace: '("created_at":\s*)null', with: '${1}-1'}]
+  exit: [1, 3]
+  says: ['creation time of a segment']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: partition_table.json, replace: '("cf_name":\s*)null', with: '${1}7'}]
+  exit: [1, 3]
+  says: ['column family of partition']
+- run: check ../../../../snapshots/examples/healthy.tar.gz
+  edit: [{files: partition_table.json, replace: '"partitions":', with: '"partitions": 4, "old":'}]
+  exit: [1, 3]
+  says: ['list of partitions is 4']
