@@ -18,6 +18,9 @@ type LaterReferences struct {
 	// answer. A member may merely have joined or left between two reads, or it is absent from a loglet
 	// that Snapshot.EffectiveMetadata lacks, so that no quorum accounts for it.
 	Unsettled []cluster.NodeID
+	// NewMembers lists, in ascending order, the members of later loglets that no nodeset of the log
+	// metadata has, whether they are absent or not. The documents wrongly suggest that no log needs them.
+	NewMembers []cluster.NodeID
 
 	joined map[cluster.NodeID]bool // see noteIfJoined
 }
@@ -36,6 +39,9 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 	isAbsent := cluster.OncePerNode(func(id cluster.NodeID) bool { return s.Presence(id).IsAbsent() })
 	hasLeft := func(id cluster.NodeID) bool { return isAbsent(id) && !s.presenceIn(s.Nodes, id).IsAbsent() }
 	hasLaterMember := func(loglet cluster.LogletID, nodeset []cluster.NodeID) (found bool) {
+		if s.Logs.endsBefore(loglet) {
+			later.NewMembers = append(later.NewMembers, nodeset...)
+		}
 		for _, id := range nodeset {
 			if isAbsent(id) && (hasLeft(id) || !s.Logs.lists(loglet, id)) && !s.noteIfJoined(id, pasted) {
 				found = true
@@ -71,6 +77,23 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 	slices.SortStableFunc(later.Loglets, func(a, b *Loglet) int { return cmp.Compare(a.ID, b.ID) })
 	later.Loglets = slices.CompactFunc(later.Loglets, func(a, b *Loglet) bool { return a.ID == b.ID })
 	later.Unsettled = lists.SortedUnion(later.Unsettled)
+	later.NewMembers = s.Logs.withoutMembers(lists.SortedUnion(later.NewMembers))
+}
+
+// withoutMembers returns those of ids that are in no nodeset of l.
+func (l *Logs) withoutMembers(ids []cluster.NodeID) []cluster.NodeID {
+	if len(ids) == 0 {
+		return nil
+	}
+	isMember := make(map[cluster.NodeID]bool)
+	for log := range l.All() {
+		for i := range log.Segments {
+			for _, id := range log.Segments[i].Nodeset() {
+				isMember[id] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(ids, func(id cluster.NodeID) bool { return isMember[id] })
 }
 
 // noteIfJoined reports whether a member of a later loglet, which is absent from the nodes

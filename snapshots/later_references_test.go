@@ -83,3 +83,14 @@ func TestFindLaterReferences_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// N3 is registered, and only a segment that began after the log metadata was read needs it.
+func TestFindLaterReferences_NamesNewMembers(t *testing.T) {
+	readWrite := storageJSON("read-write")
+	table := tableOf(t, documents.LiveLogs, 6, segmentRow(0, 1, 2), strings.Replace(segmentRow(0, 2, 3), "N2", "N3", 1))
+	s := builderOf(nodesJSON(readWrite, readWrite, readWrite), logsJSON(segmentJSON(1, "[1,2]"))).Finish(withTables(table))
+	s.FindLaterReferences(nil)
+	if got, want := s.Later.NewMembers, []cluster.NodeID{3}; !slices.Equal(got, want) {
+		t.Errorf("NewMembers = %v, want %v", got, want)
+	}
+}

@@ -226,7 +226,6 @@ func unreferencedUnknownNodes(capture *evidence.Capture, ids NodeList) NodeList 
 	}
 	index := noderefs.ForNodes(capture.Snapshot, unregistered...)
 	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool {
-		isMember := func(l *snapshots.Loglet) bool { return slices.Contains(l.Nodeset, id) }
-		return index.Lookup(id).IsInUse() || slices.ContainsFunc(capture.Later.Loglets, isMember)
+		return index.Lookup(id).IsInUse() || lists.HasSorted(capture.Later.NewMembers, id)
 	})
 }

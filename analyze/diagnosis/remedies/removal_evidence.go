@@ -42,6 +42,10 @@ func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status
 	} else if unchecked := analyze.WhyUnchecked(capture.Snapshot); unchecked != nil {
 		undecided.Add("input", unchecked.Reason)
 	}
+	if members := capture.Later.NewMembers; len(members) > 0 {
+		undecided.Add("nodesets", "segments that are newer than bifrost_config reference "+
+			wording.JoinAnd(members)+". Capture again")
+	}
 	switch {
 	case !capture.Release().MayHave(cluster.DrainCommands):
 		undecided.Add("release", "restate-lint checks replicas, and plans a removal, only for Restate 1.4 and newer")

@@ -325,6 +325,7 @@
   says: [nodeset-removed-node]
 - run: removable N4 removed-member-in-newest-segment.tar.gz
   exit: [1]
+  never: ['N4: safe']
 # The same with a member that was never registered.
 - run: check --rule nodeset-* removed-member-in-newest-segment.tar.gz
   edit: &unknownMember [{files: sql-logs.json, replace: N4, with: N9}]
@@ -336,7 +337,9 @@
   says: [nodeset-unknown-node]
 - run: removable N9 removed-member-in-newest-segment.tar.gz
   edit: *unknownMember
-  exit: [1]
+  exit: [1, 3]
+  says: [newer than bifrost_config reference N9]
+  never: ['N9: safe']
 # The same with a registered member.
 - run: check removed-member-in-newest-segment.tar.gz
   edit: [{files: sql-logs.json, replace: N4, with: N2}]
