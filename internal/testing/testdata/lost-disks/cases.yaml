@@ -37,7 +37,8 @@
   exit: [1]
 - run: check emptied-server-asked.tar.gz
   edit: [{files: sql-loglet_workers.json, replace: '"local_tail":16,', with: '"local_tail":34,'}]
-  exit: [0]
+  exit: [3]
+  json: {captures.0.health.data: unknown}
 
 # The same cluster before anybody asked. An intact server has no rows after a restart either.
 - run: check emptied-server-unasked.tar.gz

@@ -39,15 +39,14 @@
   says: ['nodes_config\.json:3:31: not valid JSON', 'Correct the file']
   never: ['truncated']
 
-# An additional role changes nothing that the check depends on, so it is only a warning.
+# An additional role changes nothing that the check depends on, but this release cannot decode it.
 - run: check ../../../../snapshots/examples/removed-node/before
   edit:
     - files: nodes_config.json
       replace: '(?s)"roles": \[.*?\]'
       with: '"roles": ["admin", "worker", "log-server", "metadata-server", "http-ingress", "archiver"]'
-  exit: [0]
-  says: ['metadata-corrupt']
-  never: ['(?i)incomplete', 'Correct the file']
+  exit: [3]
+  says: ['role of N\d is "archiver"', 'Correct the file']
 
 # The verdict names a file once, even if it has both kinds of mistake.
 - run: check ../../../../snapshots/examples/minimal
