@@ -108,11 +108,11 @@
   exit: [1]
   says: ['older', 'Do not restart']
 - run: check store-lacks-schema-registry.tar.gz
-  exit: [0]
+  exit: [3]
   json: {captures.0.health.fault_tolerance: none}
   says: ['older', 'Do not restart']
 - run: check store-lacks-schema-registry.tar.gz unfinished-trim.tar.gz
-  exit: [0]
+  exit: [3]
   says: ['; a restart is forbidden']
 - run: check --config known-store.yaml store-lacks-schema-registry.tar.gz
   exit: [0]
