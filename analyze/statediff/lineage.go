@@ -185,6 +185,18 @@ func (p Provenance) overlaps(other Provenance) bool {
 	return !from.After(otherTo.Add(maxReadDelay)) && !otherFrom.After(to.Add(maxReadDelay))
 }
 
+// precedes reports whether p is known to have been taken before other. A name without a time zone
+// does not prove that.
+func (p Provenance) precedes(other Provenance) bool {
+	isExact := func(p Provenance) bool {
+		name, _ := dated.Parse(p.Capture)
+		return !p.Began.IsZero() || name.HasZone
+	}
+	_, to := p.span()
+	otherFrom, _ := other.span()
+	return isExact(p) && isExact(other) && !to.After(otherFrom)
+}
+
 // span returns when the capture was taken, or two zero times if that is unknown.
 func (p Provenance) span() (from, to time.Time) {
 	if !p.Began.IsZero() {
@@ -214,8 +226,7 @@ func (c Continuity) Warnings() (warnings []string) {
 	case c.IsOtherCluster():
 		return []string{c.IdentityWarning}
 	case c.Has(OlderInStore):
-		return append(warnings,
-			"This is an older export, and resolves nothing. Export again, unless the metadata store was restored.")
+		return append(warnings, "Older metadata resolves nothing.")
 	case c.Has(OlderInCache):
 		return append(warnings, "This is the outdated cache of a node, and resolves nothing.")
 	case c.Has(OlderByOverlap):

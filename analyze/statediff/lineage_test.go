@@ -71,9 +71,11 @@ func TestRelate(t *testing.T) {
 			if got := summarizeContinuity(continuity); got != test.want {
 				t.Errorf("Relate() = %q, want %q", got, test.want)
 			}
-			warnings := strings.Join(continuity.Warnings(), " ")
+			d := &Difference{Continuity: continuity}
+			d.RestoreWarning = (&comparer{Difference: d, before: &State{}, after: &State{}}).restoreWarning()
+			warnings := strings.Join(d.warnings(), " ")
 			if want := strings.HasSuffix(test.want, "store"); strings.Contains(warnings, "restored") != want {
-				t.Errorf("Warnings() = %q, want a mention of a restore: %t", warnings, want)
+				t.Errorf("warnings() = %q, want a mention of a restore: %t", warnings, want)
 			}
 		})
 	}

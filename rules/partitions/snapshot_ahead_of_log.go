@@ -16,7 +16,7 @@ import (
 // SnapshotAheadOfLog reports that a snapshot is newer than its log, as after a restore
 // from an older backup.
 var SnapshotAheadOfLog = &lint.Rule{
-	ID:       "snapshot-ahead-of-log",
+	ID:       lint.RuleSnapshotAheadOfLog,
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},

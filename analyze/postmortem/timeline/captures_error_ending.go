@@ -177,7 +177,8 @@ func (p *ErrorPeriod) describeEnding() string {
 	mayHaveReturned := p.Ending == Undecided &&
 		(p.doubt == statediff.DoubtIDRegisteredAgain || p.doubt == statediff.DoubtCopies)
 	return wording.If(p.Resolution != "", wording.Capitalize(p.Resolution)+".") +
-		wording.If(mayHaveReturned, " "+statediff.ReturnedDiskCaveat)
+		wording.If(mayHaveReturned, " "+statediff.ReturnedDiskCaveat) +
+		wording.If(p.Ending == Undecided && p.doubt == statediff.DoubtSnapshot, " They "+statediff.SnapshotBan)
 }
 
 // doubtAboutEnd returns the reason why the later capture of s does not prove that the error p has

@@ -180,7 +180,7 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 	}
 	for _, r := range logs.restores {
 		if !h.isRestoreTold[r.at] {
-			h.addDiscontinuity(&discontinuity{when: exactly(r.at), logged: r.evidence, undoneAt: r.undoneAt})
+			h.addDiscontinuity(&discontinuity{when: exactly(r.at), logged: &r, undoneAt: r.undoneAt})
 		}
 	}
 	h.finish()
@@ -282,6 +282,11 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 		continuity.OlderDocuments[0].Kind == documents.BifrostConfig &&
 		h.previous != nil && now.state.Versions.Nodes > h.previous.state.Versions.Nodes
 	isRestore := continuity.Has(statediff.OlderInStore) || h.addRewind(now)
+	if continuity.Has(statediff.OlderInStore) && h.previous != nil {
+		if rewind := statediff.FindRewind(h.previous.state, now.state); !rewind.IsDeletion {
+			h.lastDiscontinuity().rewind = rewind // it may prove that the export is not outdated
+		}
+	}
 	if isRestore {
 		h.dateLostWrites(now)
 		h.forgetLostHistory(now)
@@ -364,10 +369,14 @@ func (c *CaptureSummary) doubtOrder(before, after, own *Sample, isRestore bool) 
 	}
 }
 
+func (h *historian) lastDiscontinuity() *discontinuity {
+	return h.captured.discontinuities[len(h.captured.discontinuities)-1]
+}
+
 // dateLostWrites finds the first capture that the latest restore has undone, and records its time
 // in the discontinuity of that restore. restored is the first capture after the restore.
 func (h *historian) dateLostWrites(restored *observation) {
-	d := h.captured.discontinuities[len(h.captured.discontinuities)-1]
+	d := h.lastDiscontinuity()
 	for i, c := range h.checkpoints {
 		if isUndone, appliedBy := statediff.IsUndone(c.state, restored.state); isUndone {
 			// A name that gives only the day may be too rough to precede the restore.
@@ -523,14 +532,13 @@ type discontinuity struct {
 	statediff.Continuity
 	capture string // the name of the first capture after it; empty if server logs show it first
 	when    Window
-	// rewind is the proof that the cluster went back although no metadata version decreased. If it
-	// is set, Continuity is zero.
+	// rewind is the proof, other than a lower version, that the cluster went back.
 	rewind statediff.Rewind
 	// undoneAt is the time of the earliest known event that a restore erased, or 0. The backup was
 	// made before that time.
 	undoneAt Time
-	// logged is restore.evidence if the server logs show a restore, and otherwise empty.
-	logged string
+	// logged is what the server logs show of the restore, or nil.
+	logged *restore
 	// replaced is the earlier of the two clusters if the input goes on with another one, or else nil.
 	replaced *clusterInputs
 	// undoes is set if the series returns to an earlier cluster. It points to the discontinuity at
@@ -550,7 +558,12 @@ func (d *discontinuity) describe() string {
 	case d.rewind.IsDeletion:
 		return d.rewind.String() + ", which no trim does"
 	case d.isRewind():
-		return "the cluster went back to an earlier state, as after a restore (" + cmp.Or(d.rewind.String(), d.logged) + ")"
+		evidence := d.rewind.String()
+		if evidence == "" {
+			evidence = d.logged.evidence
+		}
+		return "the cluster went back to an earlier state" +
+			wording.If(d.showsOlderMetadata(), ", as after a restore") + " (" + evidence + ")"
 	case d.capture == "":
 		return "a node started in a different cluster, as on an empty volume (the cluster fingerprint differs)"
 	}
@@ -573,7 +586,13 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 // isRewind reports whether the captures or the server logs prove that the cluster itself went back
 // to an earlier state. A lower metadata version alone does not prove that, because an export may be
 // outdated.
-func (d *discontinuity) isRewind() bool { return !d.rewind.IsZero() || d.logged != "" }
+func (d *discontinuity) isRewind() bool { return !d.rewind.IsZero() || d.logged != nil }
+
+// showsOlderMetadata reports whether the metadata store is known to have gone back. Otherwise only
+// the logs are known to have.
+func (d *discontinuity) showsOlderMetadata() bool {
+	return statediff.ShowsOlderMetadata(d.Continuity, d.rewind) || d.logged != nil && d.logged.isOfMetadata
+}
 
 // dateByLogs matches d, a restore that the captures show, with a restore in the server logs, and
 // returns d. It picks the first logged restore that has not been matched yet and falls within
@@ -586,7 +605,7 @@ func (h *historian) dateByLogs(d *discontinuity) *discontinuity {
 	}
 	for _, r := range restores {
 		if !h.isRestoreTold[r.at] {
-			h.isRestoreTold[r.at], d.when, d.logged, d.undoneAt = true, exactly(r.at), r.evidence, r.undoneAt
+			h.isRestoreTold[r.at], d.when, d.logged, d.undoneAt = true, exactly(r.at), &r, r.undoneAt
 			break
 		}
 	}

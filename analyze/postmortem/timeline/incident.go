@@ -226,12 +226,12 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 		case d.undoes != nil:
 			incident.details = d.describe() + "."
 		case d.IsOtherCluster():
-			incident.Ending, incident.Ended, incident.details = Ongoing, Window{}, statediff.RewindCaveat
+			incident.Ending, incident.Ended, incident.details = Ongoing, Window{}, statediff.LostWritesCaveat("")
 		case d.rewind.IsDeletion:
 			incident.Impact, incident.Ending, incident.Ended = ImpactData, Undecided, Window{}
-			incident.details = statediff.RewindCaveat
+			incident.details = statediff.LostWritesCaveat("")
 		default:
-			incident.Impact = ImpactOlderMetadata
+			incident.Impact, incident.isOnlyRewound = ImpactOlderMetadata, !d.showsOlderMetadata()
 		}
 	}
 	return incidents

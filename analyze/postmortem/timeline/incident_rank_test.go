@@ -40,7 +40,7 @@ func TestWorstFirst(t *testing.T) {
 }
 
 func TestWorstFirst_ProvenRestorePrecedesEndedOutage(t *testing.T) {
-	restore := &Incident{Period: Period{Impact: ImpactOlderMetadata, Ending: Resolved}, discontinuity: &discontinuity{logged: "generation 3 of N1 occurs twice"}}
+	restore := &Incident{Period: Period{Impact: ImpactOlderMetadata, Ending: Resolved}, discontinuity: &discontinuity{logged: &restore{evidence: "generation 3 of N1 occurs twice"}}}
 	if got := worstFirst(restore, seenIn("outage", ImpactOutage, 1, 2, 10, 11)); got >= 0 {
 		t.Errorf("worstFirst(restore, outage) = %d, want a negative number", got)
 	}

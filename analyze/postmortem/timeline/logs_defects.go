@@ -57,7 +57,8 @@ func (cv *clusterView) findLogDefects(logs []*serverlog.Log, span Window) (defec
 				defects.gaps = append(defects.gaps, defectInstance{span: gap, label: label})
 			}
 		}
-		isCalm := hasWarnings && !cv.hadReasonToWarn(node)
+		// A node without peers logs no warning, not even when it starts after a crash.
+		isCalm := len(cv.sortedNodes) == 1 || hasWarnings && !cv.hadReasonToWarn(node)
 		if node.warnings == 0 && node.lines >= minLinesToExpectWarning && !isCalm {
 			defects.withoutWarnings = append(defects.withoutWarnings, name)
 		}
@@ -144,7 +145,7 @@ func (cv *clusterView) collectDefects(logs []*serverlog.Log, span Window) []defe
 	}
 	if len(defects.withoutWarnings) > 0 {
 		add(logsHave(defects.withoutWarnings),
-			" no warnings. The log levels were stripped, or standard error was not saved", mayMiss)
+			" no warnings, as when log levels are stripped or standard error is not saved", mayMiss)
 	}
 	return append(all, cv.unexplainedSilences(span))
 }

@@ -218,7 +218,7 @@ func TestNew_ReportsMissingLogLevels(t *testing.T) {
 		return m.server + ".log", level.ReplaceAllString(m.text, "")
 	})
 	readGroundTruth(t, "orders").Check(t, got, true, minDetectableOutage("orders"))
-	const want = "n1, n2 and n3 have no warnings. The log levels were stripped"
+	const want = "n1, n2 and n3 have no warnings, as when log levels are stripped"
 	if caveat := onlyCaveat(t, got); !strings.Contains(caveat, want) {
 		t.Errorf("the caveat is %q, want %q in it", caveat, want)
 	}

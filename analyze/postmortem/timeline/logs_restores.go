@@ -24,6 +24,8 @@ type restore struct {
 	undoneAt Time
 	// earlier is the process that had logged the same number, or a higher one.
 	earlier *serverlog.Process
+	// isOfMetadata is true if the metadata store went back, and false if only a log is known to have.
+	isOfMetadata bool
 }
 
 func (r restore) startTime() Time { return r.at }
@@ -39,6 +41,8 @@ type counter struct {
 	proves func(ix *logIndex, m, earlier message) bool
 	// mayRepeat is true if an equal value is normal, so that only a lower value proves a restore.
 	mayRepeat bool
+	// isOfLog is true if the value comes from a log, and not from the metadata store.
+	isOfLog bool
 }
 
 // A counterSeries identifies the messages whose values may be compared. A lower value than that of
@@ -83,7 +87,7 @@ var counters = []counter{
 	// end of an earlier replay. A replica that rebuilds its store begins earlier, but has the same
 	// end. Lost disks also shorten a log, so this counts only if all nodes were down. Clocks may
 	// differ, so it also counts if no peer has logged this node as down.
-	{name: "LSN", mayRepeat: true, read: func(m message) (counterSeries, uint64) {
+	{name: "LSN", mayRepeat: true, isOfLog: true, read: func(m message) (counterSeries, uint64) {
 		showsLSN := m.Kind == serverlog.SnapshotAvailable || m.Kind == serverlog.ProcessorStarted
 		return counterSeries{node: m.Process.Node.ID, partition: m.ID}, m.numberIf(showsLSN && m.Process.Node.ID != 0)
 	}, proves: func(ix *logIndex, m, earlier message) bool {
@@ -101,14 +105,33 @@ func (m message) numberIf(condition bool) uint64 {
 	return m.Number
 }
 
-// findSigns returns a restore for each message in which the counter c has gone back. Many messages
-// can show the same restore, so findRestores merges the results.
-func (ix *logIndex) findSigns(c counter) (signs []restore) {
+// A snapshotHistory holds the LSNs of the logged snapshots of each partition.
+type snapshotHistory map[uint32]map[uint64]bool
+
+// add records the snapshot that m logs, and reports whether it is known to be a new one. While its
+// repository has a snapshot of an abandoned history, Restate logs that one instead of each new one.
+func (h snapshotHistory) add(m message) (isNew bool) {
+	isNew = h[m.ID] != nil && !h[m.ID][m.Number]
+	if h[m.ID] == nil {
+		h[m.ID] = make(map[uint64]bool)
+	}
+	h[m.ID][m.Number] = true
+	return isNew
+}
+
+// appendSigns appends to signs a restore for each message in which the counter c has gone back.
+// Many messages can show the same restore, so findRestores merges the results.
+func (ix *logIndex) appendSigns(signs []restore, c counter) []restore {
+	firstRestore := endOfTime
+	for _, sign := range signs {
+		firstRestore = min(firstRestore, sign.at)
+	}
+	snapshots := make(snapshotHistory)
 	valueOf := func(m message) uint64 { _, value := c.read(m); return value }
 	history := make(map[counterSeries][]message) // the messages since the last sign
 	for _, m := range ix.messages {
 		series, is := c.read(m)
-		if is == 0 {
+		if is == 0 || m.Kind == serverlog.SnapshotAvailable && !snapshots.add(m) && m.Time > firstRestore {
 			continue
 		}
 		isUndone := func(earlier message) bool { return valueOf(earlier) > is || valueOf(earlier) == is && !c.mayRepeat }
@@ -122,11 +145,11 @@ func (ix *logIndex) findSigns(c counter) (signs []restore) {
 				evidence := fmt.Sprintf("%s %d of %s ", c.name, is, cmp.Or(owner, fmt.Sprint("partition ", m.ID))) +
 					cmp.Or(wording.If(valueOf(earlier) == is, "occurs twice"), fmt.Sprint("follows ", c.name, " ", valueOf(earlier)))
 				first := past[slices.IndexFunc(past, isUndone)]
-				sign := restore{m.Process.FirstTime, evidence, first.Time, earlier.Process}
+				sign := restore{m.Process.FirstTime, evidence, first.Time, earlier.Process, !c.isOfLog}
 				if first.Kind == serverlog.PeerStopping { // the process had this generation all along
 					sign.undoneAt = first.Process.FirstTime
 				}
-				signs = append(signs, sign)
+				signs, firstRestore = append(signs, sign), min(firstRestore, sign.at)
 				delete(history, series)
 			}
 		}
@@ -136,15 +159,23 @@ func (ix *logIndex) findSigns(c counter) (signs []restore) {
 }
 
 // findRestores returns the restores in the order of time. Many nodes and partitions show the same
-// restore, so it keeps only the first sign of each, with the earliest undoneAt of all.
+// restore, so it keeps only the first sign of each, with the earliest undoneAt of all, and with
+// evidence about the metadata if there is any.
 func (ix *logIndex) findRestores() (restores []restore) {
-	signs := slices.Concat(lists.Map(counters, ix.findSigns)...)
+	var signs []restore
+	for _, c := range counters {
+		signs = ix.appendSigns(signs, c)
+	}
 	slices.SortStableFunc(signs, compareStartTimes)
 	for _, sign := range signs {
 		if last := len(restores) - 1; last < 0 || sign.earlier.FirstTime >= restores[last].at {
 			restores = append(restores, sign)
 		} else {
-			restores[last].undoneAt = min(restores[last].undoneAt, sign.undoneAt)
+			r := &restores[last]
+			r.undoneAt = min(r.undoneAt, sign.undoneAt)
+			if sign.isOfMetadata && !r.isOfMetadata {
+				r.evidence, r.isOfMetadata = sign.evidence, true
+			}
 		}
 	}
 	return restores

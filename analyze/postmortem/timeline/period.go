@@ -30,6 +30,8 @@ type Period struct {
 	lastCapture int          // the position of the last such capture in the series, from 1
 	seen        Window       // from the first to the last input that shows the fault
 	isLoss      bool         // replicas were ahead of their logs
+	// isOnlyRewound is true for ImpactOlderMetadata if only the logs are known to have gone back.
+	isOnlyRewound bool
 	// laterTitle describes the findings that an error had at its last change, but not in its first
 	// capture. It is empty if the error never changed. changed is the time of that change.
 	laterTitle string
@@ -38,6 +40,14 @@ type Period struct {
 	// That is the end of the period, if trimmed segments stayed in the metadata. For a result of
 	// joinRisks, it also includes the breaks between the risks.
 	unproven Time
+}
+
+// impactLabel returns the impact of p as reports print it, in lower case.
+func (p *Period) impactLabel() string {
+	if p.isOnlyRewound {
+		return "logs rewound"
+	}
+	return impacts[p.Impact].label
 }
 
 // seeIn records that now shows the fault.

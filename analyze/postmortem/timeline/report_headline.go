@@ -418,7 +418,7 @@ func (t *Timeline) describeOtherOutages() string {
 		return ""
 	}
 	worst := outages[0]
-	length := wording.If(worst.HasEnded(), worst.describeWholeLength())
+	length := wording.If(worst.HasEnded(), describeLongest(outages))
 	if len(outages) > 1 {
 		return "The cluster also had " + wording.Count(len(outages), "outage") +
 			wording.If(length != "", ", the longest of "+length) + "."
@@ -427,6 +427,20 @@ func (t *Timeline) describeOtherOutages() string {
 		return "The cluster also has an outage."
 	}
 	return "The cluster also had an outage" + wording.If(length != "", " of "+length) + "."
+}
+
+// describeLongest returns the bounds of the length of the longest incident. If the lengths are
+// known only roughly, the two bounds may come from different incidents.
+func describeLongest(incidents []*Incident) string {
+	var lower, upper []Time
+	for _, i := range incidents {
+		shortest, longest := i.wholeLengthBounds()
+		lower, upper = append(lower, shortest), append(upper, longest)
+	}
+	if slices.Contains(upper, 0) {
+		return describeBounds(slices.Max(lower), 0)
+	}
+	return describeBounds(slices.Max(lower), slices.Max(upper))
 }
 
 // describeRiskDuring returns a sentence for the headline of the given outage, which states the

@@ -119,3 +119,16 @@ func TestSummarizeWorst_ShortestLengthEndsWithTheEarliestTrim(t *testing.T) {
 		}
 	}
 }
+
+func TestDescribeLongest_CoversEveryOutage(t *testing.T) {
+	proven := seenIn("A", ImpactOutage, 1, 2, 5, 6)
+	for want, other := range map[string]*Incident{
+		"3 to 5 min":     seenIn("brief", ImpactOutage, 10, 11, 11, 12),
+		"3 to 30 min":    seenIn("seen once in a long gap", ImpactOutage, 10, 11, 11, 40),
+		"at least 3 min": seenIn("without an end", ImpactOutage, 10, 11, 12, 0),
+	} {
+		if got := describeLongest([]*Incident{proven, other}); got != want {
+			t.Errorf("describeLongest() with the outage %q = %q, want %q", other.Title, got, want)
+		}
+	}
+}

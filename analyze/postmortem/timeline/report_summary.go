@@ -117,7 +117,8 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		s.Meanwhile, s.Remarks = t.describeRiskDuring(worst), worst.details
 	case worst.Impact == ImpactOther && worst.HasEnded():
 		t.tellInOrder(&s, &worst.Period, worst, nil, worst.resolution)
-	case worst.details == statediff.RewindCaveat && t.describeRestores() != "": // Summary.Restore warns of that
+	case worst.Impact == ImpactOtherCluster && !worst.HasEnded() && t.describeRestores() != "":
+		// Summary.Restore already warns of lost writes.
 	default:
 		s.Remarks = worst.details
 	}
@@ -258,7 +259,7 @@ func (t *Timeline) Describe(period *Period) string {
 // p. The headline also states the start if that is known to within a minute. Times that are not
 // exact are listed in the stages.
 func (t *Timeline) summarizePeriod(p *Period) Summary {
-	s := Summary{Verdict: strings.ToUpper(impacts[p.Impact].label)}
+	s := Summary{Verdict: strings.ToUpper(p.impactLabel())}
 	if p.Impact == ImpactData && p.HasEnded() {
 		s.Verdict = "DATA WAS AT RISK"
 	}
@@ -345,11 +346,25 @@ func (t *Timeline) formatRoughly(w Window) string {
 
 // describeLength returns the bounds of the length of the period, or "" if the input shows none.
 func (p *Period) describeLength() string {
-	shortest, longest := p.ProvenLength(), p.possible().length()
-	switch {
-	case p.Impact == ImpactOlderMetadata:
+	if p.Impact == ImpactOlderMetadata {
 		return ""
-	case !p.HasEnded() || longest == 0:
+	}
+	return describeBounds(p.lengthBounds())
+}
+
+// lengthBounds returns the shortest and the longest possible length of the period. Each is 0 if it
+// is unknown.
+func (p *Period) lengthBounds() (shortest, longest Time) {
+	if !p.HasEnded() {
+		return p.ProvenLength(), 0
+	}
+	return p.ProvenLength(), p.possible().length()
+}
+
+// describeBounds returns the result of lengthBounds as a phrase, or "" if both bounds are unknown.
+func describeBounds(shortest, longest Time) string {
+	switch {
+	case longest == 0:
 		return wording.If(shortest > 0, "at least "+wording.LowerBound(shortest))
 	case shortest > 0:
 		return wording.Bounds(shortest, longest)
@@ -392,13 +407,14 @@ func (t *Timeline) describeRestores() string {
 			doubted = append(doubted, i.discontinuity.capture)
 		}
 	}
-	return wording.JoinNonEmpty(" ", "The cluster was restored to an earlier state"+
-		wording.If(len(restores) > 1, " "+wording.Count(len(restores), "time"))+
-		wording.If(len(doubted) > 0, ", unless "+cmp.Or(doubted...)+wording.Plural(len(doubted),
-			" is an outdated export", " and others are outdated exports"))+".",
-		"Acknowledged writes may be lost"+wording.If(since != 0, ", at least since "+t.FormatTime(since)+" (the backup is older)")+
-			", so keep all disks, backups and snapshots.",
-		t.describeLocalName(), t.describePossibleCopy())
+	restore := statediff.Restore{
+		Count:        len(restores),
+		IsOfMetadata: lists.All(restores, func(i *Incident) bool { return !i.isOnlyRewound }),
+		Unless: wording.If(len(doubted) > 0, cmp.Or(doubted...)+
+			wording.Plural(len(doubted), " is an outdated export", " and others are outdated exports")),
+		Since: wording.If(since != 0, t.FormatTime(since)),
+	}
+	return wording.JoinNonEmpty(" ", restore.String(), t.describeLocalName(), t.describePossibleCopy())
 }
 
 // describeLocalName returns a caveat if the time in the name of a capture may be local time instead

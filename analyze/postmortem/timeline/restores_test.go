@@ -121,6 +121,12 @@ func TestNew_Restore_Decisions(t *testing.T) {
 		{"a restart follows the restore", []run{
 			{minute: 1, node: 1, generation: 3, epoch: 4}, {minute: 2, node: 1, generation: 4, epoch: 5},
 		}, "1"},
+		{"the abandoned snapshot is logged again before a restart", []run{
+			{minute: 1, node: 1, generation: 5, replaysTo: 60, snapshotAt: 100}, {minute: 2, node: 1, generation: 6, replaysTo: 70},
+		}, "1"},
+		{"a second restore undoes a new snapshot", []run{
+			{minute: 1, node: 1, generation: 5, replaysTo: 60, snapshotAt: 80}, {minute: 2, node: 1, generation: 6, replaysTo: 70},
+		}, "1, 2"},
 		{"the backup is restored twice", []run{
 			{minute: 1, node: 1, generation: 4, epoch: 5}, {minute: 2, node: 1, generation: 4, epoch: 5},
 		}, "1, 2"},

@@ -20,7 +20,7 @@
   exit: [0]
   json:
     'incidents.#.impact': [older-metadata]
-  says: ['OLDER METADATA: the cluster went back', 'logs 1-3 were rewound', 'writes may be lost']
+  says: ['LOGS REWOUND: the cluster went back', 'logs 1-3 were rewound', 'writes may be lost']
   never: ['rewound: segments']
 
 # A restart alone rewinds nothing.

@@ -539,7 +539,7 @@
 # N2 lost its data. The later export was edited by hand, as after a start with an empty disk and without a trim.
 - run: diff removals/emptied-server.tar.zst/before removals/emptied-server.tar.zst/after
   exit: [0, 1]
-  says: ['Undecided: the storage state changed']
+  says: ['Undecided: no longer reported, but nothing shows that the node has its old records']
   never: ['Resolved']
 
 # The same two exports.
@@ -1122,6 +1122,63 @@
   json: {'incidents.#.impact': [older-metadata, outage, outage]}
   says: ['OLDER METADATA from 15:20:27', 'writes may be lost']
 
+# Restate 1.7.12: three nodes were started on copies of their volumes, which lost 737 of 825 writes. The bucket kept its later snapshots.
+# In the last capture the logs have grown past them. A clean stop of N2 then lost 346 of 924 writes.
+- run: diff restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T232957Z restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T233050Z
+  exit: [1]
+  json: {'findings.#(rule=="snapshot-ahead-of-log")#.doubt': [snapshot-not-replaced]}
+  says: ['DATA MAY STILL BE AT RISK']
+
+- run: timeline restores/log-outgrows-snapshot.tar.zst
+  exit: [0]
+  json: {'incidents.#(impact=="data-at-risk")#.ending': [undecided], 'incidents.#(impact=="older-metadata")#.impact': [older-metadata]}
+  says: ['writes may be lost', 'must not be used']
+
+# Only the logs are known to have gone back, as they also do after a power cut without fsync.
+- run: timeline restores/log-outgrows-snapshot.tar.zst/logs
+  exit: [0]
+  says: ['LOGS REWOUND', 'writes may be lost', 'must not be used']
+  never: ['(?i)older metadata', 'was restored', 'the backup']
+
+- run: diff restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T232843Z restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T232904Z
+  exit: [1]
+  says: ['went back', 'writes may be lost', 'must not be used']
+  never: ['was restored', 'the backup']
+
+# Restate 1.8.1: after a restore, the only node got a new, empty destination, and created snapshots there.
+- run: diff restores/new-destination.tar.zst/prod-20270104T233205Z restores/new-destination.tar.zst/prod-20270104T233214Z
+  exit: [1]
+  json: {'findings.#(rule=="snapshot-ahead-of-log")#.kind': [resolved]}
+  never: ['(?i)undecided']
+
+# Restate 1.8.1: a node with the default settings was started on a cold backup, which lost 96 of 178 writes. The second export has
+# older logs, but is not outdated: its nodes_config was written later.
+- run: diff restores/cold-backup.tar.zst/exports/prod-20270104T225932Z restores/cold-backup.tar.zst/exports/prod-20270104T225934Z
+  exit: [1]
+  says: ['was restored to an earlier state\.', 'writes may be lost', 'newer than the backup must not be used']
+
+- run: timeline restores/cold-backup.tar.zst
+  exit: [0]
+  json: {'incidents.#.impact': [older-metadata]}
+  says: ['was restored to an earlier state\.', 'writes may be lost', 'newer than the backup must not be used']
+
+# Restate 1.8.1, one node: restored at 23:24:07, which lost 200 writes. Restate answered a request for snapshots with those from before
+# the restore. A crash at 23:24:16 lost nothing. The log has its levels, but no warning.
+- run: timeline restores/later-crash.tar.zst
+  exit: [0]
+  json: {'incidents.#(impact=="older-metadata")#.impact': [older-metadata]}
+  says: ['writes may be lost', 'n1 crashed']
+  never: ['2 times', 'stripped']
+
+# Three nodes were upgraded from 1.7.12 to 1.8.1, rolled back, and then killed at once under traffic. All 705 writes were kept.
+- run: timeline restores/killed-under-traffic.tar.zst
+  exit: [0]
+  json: {'incidents.#(impact=="older-metadata")#': []}
+
+- run: diff restores/killed-under-traffic.tar.zst/captures/prod-20270104T230428Z restores/killed-under-traffic.tar.zst/captures/prod-20270104T230450Z
+  exit: [0]
+  json: {restore_warning: null}
+
 # Restate 1.8.1: the only node was stopped at 13:02:01, and started on an empty volume. One file has both processes.
 - run: timeline restores/one-node.tar.zst/emptied
   exit: [0]
@@ -1191,7 +1248,7 @@
   json:
     'incidents.#.impact': [older-metadata]
     incidents.0.undone_at: '2027-01-04T20:09:22.744Z'
-  says: ['logs 0-3 were rewound', 'was restored to an earlier state\. Acknowledged writes may be lost, at least since 20:09:2\d \(the backup is older\), so keep all disks, backups and snapshots\.\s*\z']
+  says: ['logs 0-3 were rewound', 'writes may be lost, at least since 20:09:2\d, so keep all disks', 'snapshot-ahead-of-log\.\s*\z']
 - run: diff restores/volume-snapshot.tar.zst/restored/full/live-20270104T200930Z restores/volume-snapshot.tar.zst/restored/full/live-20270104T200946Z
   exit: [1]
   json: {'events.#(fact=="history").entities.#': 4}
@@ -1211,7 +1268,7 @@
 - run: timeline --all restores/volume-snapshot.tar.zst/restored
   exit: [0]
   json: {'metadata_changes.#(kind=="older-metadata")#.kind': [older-metadata]}
-  never: ['(?s)went back.*went back.*went back']
+  never: ['(?s)the cluster went back.*the cluster went back.*the cluster went back']
 
 # The same with a backup at 20:16:23, partition snapshots at 20:16:30, and the restore at 20:16:38.
 - run: timeline restores/volume-snapshot.tar.zst/restored-with-snapshots/logs
@@ -1233,11 +1290,11 @@
 # 403 acknowledged writes. Exports lie between the two full captures.
 - run: timeline restores/one-volume.tar.zst/restored/full
   exit: [0]
-  says: ['was restored', 'at least since 18:05:2']
+  says: ['went back to an earlier state, as after a restore', 'at least since 18:05:2']
 - run: timeline restores/one-volume.tar.zst/restored
   exit: [0]
   json: {'incidents.#(impact=="older-metadata")#.ending': [resolved]}
-  says: ['was restored', 'at least since 18:05:2']
+  says: ['went back to an earlier state, as after a restore', 'at least since 18:05:2']
 - run: diff restores/one-volume.tar.zst/restored/full/prod-20270104T180519Z restores/one-volume.tar.zst/restored/full/prod-20270104T180537Z
   exit: [1]
   says: ['as after a restore']
