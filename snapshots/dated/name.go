@@ -21,15 +21,15 @@ type Name struct {
 	HasZone bool
 }
 
-// datePattern matches a date, with an optional time of day and time zone. A UTC offset can follow
-// the hour, the minute or the second. An offset that directly follows the hour must contain a
-// colon, as in "+02:00".
+// datePattern matches a date, with an optional time of day and time zone. The time may have units,
+// as in "10h16m20s", or follow the word "at". A UTC offset can follow the hour, the minute or the
+// second. An offset that directly follows the hour must contain a colon, as in "+02:00".
 var datePattern = regexp.MustCompile(
 	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
-		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:` + offsetWithColon + `|` +
-		`[-_.:]?(?P<minute>[0-5]\d)(?:` + offsetWithColon + `|` + offsetWithoutColon + `|` +
-		`[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
-		`(?:` + offsetWithColon + `|` + offsetWithoutColon + `)?)?)?(?P<utc>Z)?)?`)
+		`(?:(?:(?:[./T]|[-_, ]{0,3})(?P<hour>[01]\d|2[0-3])|[-_ ]at[-_ ](?P<hour>2[0-3]|[01]?\d))(?:` +
+		`[hH][-_]?(?P<minute>[0-5]\d)(?:[mM](?:[-_]?(?P<second>[0-5]\d)[sS]?)?)?(?:` + afterTime + `)?|` +
+		offsetWithColon + `|[-_.:]?(?P<minute>[0-5]\d)(?:` + afterTime + `|` +
+		`[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?(?:` + afterTime + `)?)?)?(?P<utc>Z)?)?`)
 
 const (
 	offsetWithColon = `(?P<zone>[-+][01]\d:(?:00|30|45))`
@@ -38,15 +38,18 @@ const (
 	// negative offset must be that of an inhabited time zone. The group "rest" captures the character
 	// after the offset, which is not a part of the date.
 	offsetWithoutColon = `(?P<zone>\+(?:0\d|1[0-4])(?:00|30|45)|-(?:0\d|1[01])00|-0[239]30)(?P<rest>[^[:alnum:]]|$)`
+	// halfOfDay matches the end of a time on a 12-hour clock. macOS puts a narrow space before it.
+	halfOfDay = `[-_ \x{202F}]?(?P<half>[AaPp])[Mm](?P<rest>[^[:alnum:]]|$)`
+	afterTime = offsetWithColon + `|` + offsetWithoutColon + `|` + halfOfDay
 )
 
 // Parse splits the name of a capture into its time and its series, which identifies the recurring
 // job that took the capture (see Name.Series). A time without a zone is in UTC. If the name
 // contains several dates, as "2026-12-01/dump-20261201T120000Z" does, the last one counts. ok is
-// false if the name contains no date.
+// false if the name contains no date with the year first.
 func Parse(name string) (parsed Name, ok bool) {
-	matches := datePattern.FindAllStringSubmatchIndex(withoutHashes(name), -1)
-	if matches == nil {
+	matches, _ := findDates(name)
+	if len(matches) == 0 {
 		return parsed, false
 	}
 	for _, bounds := range matches {
@@ -70,6 +73,12 @@ func Parse(name string) (parsed Name, ok bool) {
 	}
 	zone := number("zone") // such as -330 for "-03:30"
 	offset := zone/100*3600 + zone%100*60
+	hour := number("hour")
+	if half := strings.ToLower(field("half")); half == "p" && hour < 12 {
+		hour += 12
+	} else if half == "a" && hour == 12 {
+		hour = 0
+	}
 	precision := 24 * time.Hour
 	switch {
 	case field("second") != "":
@@ -82,7 +91,7 @@ func Parse(name string) (parsed Name, ok bool) {
 	return Name{
 		Series: seriesOf(name, matches),
 		Time: time.Date(number("year"), time.Month(number("month")), number("day"),
-			number("hour"), number("minute"), number("second"), 0, time.FixedZone("", offset)),
+			hour, number("minute"), number("second"), 0, time.FixedZone("", offset)),
 		Precision: precision,
 		HasZone:   field("zone") != "" || field("utc") != "",
 	}, true
@@ -108,7 +117,10 @@ func withoutHashes(name string) string {
 }
 
 // HasDate reports whether Parse succeeds for name.
-func HasDate(name string) bool { return datePattern.MatchString(name) }
+func HasDate(name string) bool {
+	dates, _ := findDates(name)
+	return len(dates) > 0
+}
 
 // packedPattern matches the extensions of an archive or a compressed file in a path.
 var packedPattern = regexp.MustCompile(`(?i)(?:\.(?:tar|zip|tgz|tzst|gz|gzip|zst|zstd))+(/|$)`)

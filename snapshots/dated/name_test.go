@@ -22,6 +22,19 @@ func TestParse_ReadsTimeAndPrecision(t *testing.T) {
 		"2026-12-01_07-30-05":              {"2026-12-01 07:30:05", time.Second},
 		"2026-12-01_07-30-05-0100":         {"2026-12-01 08:30:05", time.Second},
 		"2026-12-01-07-0500":               {"2026-12-01 07:05:00", time.Second},
+		"prod 2026-12-30 at 10.16.20":      {"2026-12-30 10:16:20", time.Second},
+		"2026-12-30 at 9.16.20\u202fPM":    {"2026-12-30 21:16:20", time.Second},
+		"2026-12-30_12-16-am.zip":          {"2026-12-30 00:16:00", time.Minute},
+		"2026-12-30_12-16-20-america":      {"2026-12-30 12:16:20", time.Second},
+		"2026-12-30 - 10.16":               {"2026-12-30 10:16:00", time.Minute},
+		"prod-2026-12-30_10h16m20s":        {"2026-12-30 10:16:20", time.Second},
+		"2026-12-30T10h16m20s+0100":        {"2026-12-30 09:16:20", time.Second},
+		"2026-12-30-10h16":                 {"2026-12-30 10:16:00", time.Minute},
+		"2026-12-30-2015":                  {"2026-12-30 20:15:00", time.Minute},
+		"restate-1.7.12-2026-12-30":        {"2026-12-30 00:00:00", 24 * time.Hour},
+		"restate-1-7-12-20261230":          {"2026-12-30 00:00:00", 24 * time.Hour},
+		"rack-01-02-2026-12-30_1015":       {"2026-12-30 10:15:00", time.Minute},
+		"2026-12-30/30.12.2026_101504":     {"2026-12-30 00:00:00", 24 * time.Hour},
 		"2026-11-30/dump-20261201T120000Z": {"2026-12-01 12:00:00", time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,5 +134,26 @@ func TestSortSeries_OrdersByTimeAcrossLayoutsAndArchives(t *testing.T) {
 	want := []string{"a-20261201.tar.gz", "a-20261202.ZIP", "undated", "a-2026-12-03", "b-2026-01-01"}
 	if !slices.Equal(names, want) {
 		t.Errorf("SortSeries() = %q, want %q", names, want)
+	}
+}
+
+// After the year, "1015" would be a valid month and day, and "2315" would not.
+func TestParse_YearLastGivesNoTime(t *testing.T) {
+	for _, date := range []string{
+		"30.12.2026", "12-30-2026", "30_12_2026", "30/12/2026", "30 12 2026", "30122026", "1.2.2026",
+		"30-Dec-2026", "30Dec2026", "December 30, 2026",
+	} {
+		for _, clock := range []string{"", "_101504", "-1015", "-10-15-04", ".10.15.04", "_10-15-04.tar.gz", "_231504"} {
+			name := "prod-" + date + clock
+			if got, ok := Parse(name); ok {
+				t.Errorf("Parse(%q) = %v, want no date", name, got.Time)
+			}
+			if HasDate(name) {
+				t.Errorf("HasDate(%q) = true, want false", name)
+			}
+			if !HasYearLast(name) {
+				t.Errorf("HasYearLast(%q) = false, want true", name)
+			}
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/stores"
@@ -33,6 +34,8 @@ type CaptureSummary struct {
 	// metadata contradicts this time. If it is set, all such names are used only to order the
 	// captures, and not to date them.
 	Misdated string `json:"misdated,omitempty"`
+	// YearLast is the name of the first capture that is undated because that name has the year last.
+	YearLast string `json:"year_last,omitempty"`
 	// MayBeLocal is the first capture name that gives a time without a time zone, and that could
 	// explain why the metadata seems to go back if this is a local time.
 	MayBeLocal string `json:"may_be_local,omitempty"`
@@ -169,6 +172,9 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 	h.removedBy = make(map[cluster.NodeID]Time)
 	h.captured.names = make(map[cluster.NodeID][]text.Untrusted)
 	samples := inOrder(series.Samples)
+	if i := slices.IndexFunc(samples, func(s *Sample) bool { return !s.isDated() && dated.HasYearLast(s.name) }); i >= 0 {
+		h.summary.YearLast = samples[i].name
+	}
 	if misdated := findMisdated(samples); misdated != nil {
 		h.summary.Misdated = misdated.name
 		samples = withoutLocalTimes(samples)

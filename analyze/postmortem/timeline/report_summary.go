@@ -475,6 +475,10 @@ func (t *Timeline) describeUnknowns(unknowns []unavailability) string {
 
 // captureCaveats returns a sentence for each way in which the times of the captures are in doubt.
 func (t *Timeline) captureCaveats() (caveats []string) {
+	if name := t.Captures.YearLast; name != "" {
+		caveats = append(caveats, "The name "+name+" gives no time, because a date with the year last is ambiguous. "+
+			"Write the year first, as in prod-20261230T101504Z.")
+	}
 	if name := t.Captures.Misdated; name != "" {
 		caveats = append(caveats, "The time in the name "+name+
 			" contradicts the metadata, and may not be in UTC. Names were used only to order the captures.")

@@ -1078,6 +1078,18 @@
   json: {'incidents.#(impact=="older-metadata")#': [], 'captures.window.latest': '2026-12-31T00:03:11.000Z'}
   says: ['DATA AT RISK']
 
+# The exports of snapshots/examples/history, named as prod-30.12.2026_101504. The risk ended, and nothing was restored.
+- run: timeline restores/date-formats.tar.zst/day-first
+  exit: [0]
+  json: {'incidents.#.impact': [data-at-risk], 'captures.year_last': prod-30.12.2026_101504}
+  says: ['DATA WAS AT RISK', 'Write the year first']
+
+# The same exports, named as "prod-2026-12-30 10.15.04".
+- run: timeline restores/date-formats.tar.zst/year-first
+  exit: [0]
+  json: {'captures.year_last': null}
+  says: ['at most 51 s']
+
 # These names end in real offsets from UTC.
 - run: timeline restores/suffixes.tar.zst/zones
   exit: [0]
