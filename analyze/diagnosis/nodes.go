@@ -146,29 +146,25 @@ func parseDomainSelector(
 	return 0, "", false
 }
 
-// resolveNode returns the node that selector names: an id such as "N3", "3" or "N3:2", or the name
-// of exactly one registered node.
+// resolveNode returns the one node that selector names. See cluster.SelectTypedNode.
 func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.NodeID, error) {
-	if id, err := cluster.ParseNodeID(selector); err == nil {
-		return id, nil
-	}
-	if process, err := cluster.ParseGenerationalNodeID(selector); err == nil {
-		node := nodes.Get(process.ID)
-		if node != nil && !node.Removed && process.Generation > node.Generation.Generation {
-			return 0, fmt.Errorf("%s does not exist: the latest generation of %v is %v",
-				selector, process.ID, node.Generation)
+	names := make(map[cluster.NodeID][]string)
+	for node := range nodes.All() {
+		if !node.Removed {
+			names[node.ID] = []string{string(node.Name)}
 		}
-		return process.ID, nil
 	}
-	hasName := func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }
-	named := NodeIDs(nodes.Registered(hasName))
-	switch len(named) {
-	case 0:
+	ids := cluster.SelectTypedNode(selector, names)
+	if len(ids) == 0 {
 		return 0, fmt.Errorf("%q is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE", selector)
-	case 1:
-		return named[0], nil
+	} else if len(ids) > 1 {
+		return 0, fmt.Errorf("%q is the name of %s: use a node id instead", selector, wording.JoinAnd(ids))
 	}
-	return 0, fmt.Errorf("%q is the name of %s: use a node id instead", selector, wording.JoinAnd(named))
+	process, _ := cluster.ParseTypedNode(selector)
+	if node := nodes.Get(ids[0]); node != nil && !node.Removed && process.Generation > node.Generation.Generation {
+		return 0, fmt.Errorf("%s does not exist: the latest generation of %v is %v", selector, node.ID, node.Generation)
+	}
+	return ids[0], nil
 }
 
 // resolveDomain returns the nodes in the named zone or region, or an error if there are none.

@@ -234,7 +234,7 @@ var goldenWords = []string{"golden", "baseline", "expect", "accept", "approve", 
 // goldenHint returns a hint that points to the golden commands if any of the words that the user
 // typed contains one of goldenWords. The hint begins with a line break. Otherwise it returns "".
 func goldenHint(words ...string) string {
-	typed := strings.Join(words, " ")
+	typed := strings.ToLower(strings.Join(words, " "))
 	isGuess := slices.ContainsFunc(goldenWords, func(word string) bool { return strings.Contains(typed, word) })
 	return wording.If(isGuess, "\n\"golden check\" compares with golden files, and \"golden accept\" writes them")
 }
@@ -242,7 +242,7 @@ func goldenHint(words ...string) string {
 func unknownFlagError(command *cli.Command, path []string, word string) error {
 	word, _, _ = strings.Cut(word, "=")
 	suggestion := ""
-	name := strings.TrimLeft(word, "-")
+	name := strings.ToLower(strings.TrimLeft(word, "-"))
 	switch synonym := flagSynonyms[name]; {
 	case strings.ContainsAny(word, "./"):
 		suggestion = "; put -- before a file name that starts with -"
@@ -278,7 +278,8 @@ func unknownCommandError(parent *cli.Command, words []string) error {
 	if slices.Contains(strings.Fields(strings.Join(words, " ")), "restart") {
 		return usageErrorf("to check whether a node can be restarted, run: %s whatif --without NODE CAPTURE", Name)
 	}
-	name := cmp.Or(commandSynonyms[words[0]], words[0])
+	name := strings.ToLower(words[0])
+	name = cmp.Or(commandSynonyms[name], name)
 	near := lists.Filter(parent.Subcommands, func(c *cli.Command) bool {
 		return spelling.Nearest(name, c.Names()) != ""
 	})

@@ -1,6 +1,7 @@
 package spelling
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/xrash/smetrics"
@@ -15,14 +16,26 @@ func DidYouMean(input string, candidates []string) string {
 	return ""
 }
 
+// negations are the words with which people turn something off.
+var negations = []string{"no", "none", "never", "nothing", "off", "false", "disabled"}
+
 // Nearest returns the first candidate that has input as a prefix, or else the one with the smallest
 // edit distance. It returns "" if every distance exceeds len(input)/3+1. Input longer than 100
-// bytes is matched by prefix only.
+// bytes is matched by prefix only. Letter case is ignored. A negation is near only to another one,
+// so that "none" suggests "never", and not "note".
 func Nearest(input string, candidates []string) string {
+	input = strings.ToLower(input)
 	best, bestDistance := "", len(input)/3+2
-	for _, word := range candidates {
+	for _, candidate := range candidates {
+		word := strings.ToLower(candidate)
+		if slices.Contains(negations, input) {
+			if slices.Contains(negations, word) {
+				return candidate
+			}
+			continue
+		}
 		if input != "" && strings.HasPrefix(word, input) {
-			return word // abbreviated, not misspelled
+			return candidate // abbreviated, not misspelled
 		}
 		if len(input) > 100 {
 			continue
@@ -32,7 +45,7 @@ func Nearest(input string, candidates []string) string {
 		// not a misspelling. For example, "yaml" must not suggest "html".
 		isOtherWord := 2*distance >= len(input) && !strings.HasPrefix(word, input[:min(len(input), 1)])
 		if distance < bestDistance && !isOtherWord {
-			best, bestDistance = word, distance
+			best, bestDistance = candidate, distance
 		}
 	}
 	return best

@@ -11,6 +11,8 @@ func TestNearest(t *testing.T) {
 	candidates := []string{"check", "describe", "rules", "rule", "suppressions"}
 	for input, want := range map[string]string{
 		"chekc":                     "check",
+		"CHEKC":                     "check",
+		"Sup":                       "suppressions",
 		"chec":                      "check",
 		"sup":                       "suppressions",
 		"supressions":               "suppressions",
@@ -39,6 +41,17 @@ func TestDidYouMean_LimitsEditDistance(t *testing.T) {
 	} {
 		if got := spelling.DidYouMean(input, []string{"golden", long}); got != want {
 			t.Errorf("DidYouMean(%q) = %q, want %q", input, got, want)
+		}
+	}
+}
+
+func TestNearest_NegationSuggestsOnlyANegation(t *testing.T) {
+	for _, input := range []string{"none", "no", "OFF", "false"} {
+		if got := spelling.Nearest(input, []string{"error", "note", "never"}); got != "never" {
+			t.Errorf("Nearest(%q) = %q, want never", input, got)
+		}
+		if got := spelling.Nearest(input, []string{"error", "note"}); got != "" {
+			t.Errorf("Nearest(%q) without a negation among the candidates = %q, want none", input, got)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"slices"
-	"strings"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -103,18 +102,18 @@ func (t *Timeline) selectHistory(selection Selection) {
 	t.historySpan = Window{max(t.historySpan.Earliest, selection.Since), min(t.historySpan.Latest, selected.end())}
 }
 
-// LookupNodes returns the ids of the nodes that have name as their name or as their id, such as
-// "N3", in the server logs or in any capture.
-func (t *Timeline) LookupNodes(name string) (ids []cluster.NodeID) {
+// LookupNodes returns the nodes of the server logs and the captures that word means. See
+// cluster.SelectTypedNode.
+func (t *Timeline) LookupNodes(word string) []cluster.NodeID {
+	names := make(map[cluster.NodeID][]string)
 	for _, n := range t.Nodes {
-		if strings.EqualFold(n.ID.String(), name) || n.Name == name || slices.Contains(n.loggedNames, name) {
-			ids = append(ids, n.ID)
-		}
+		names[n.ID] = append([]string{n.Name}, n.loggedNames...)
 	}
-	for id, names := range t.captured.names {
-		if strings.EqualFold(id.String(), name) || slices.Contains(names, text.Untrusted(name)) {
-			ids = append(ids, id)
-		}
+	for id, captured := range t.captured.names {
+		names[id] = append(names[id], lists.Map(captured, func(name text.Untrusted) string { return string(name) })...)
 	}
-	return lists.SortedUnion(ids)
+	return lists.Filter(cluster.SelectTypedNode(word, names), func(id cluster.NodeID) bool {
+		_, isKnown := names[id]
+		return isKnown
+	})
 }

@@ -174,7 +174,7 @@ func SuggestName(name string, release cluster.Release) string {
 		}
 		return formerName(name, release)
 	}
-	return similarName(name, release)
+	return similarName(strings.ToLower(name), release)
 }
 
 // similarName is SuggestName for a name that no release knows.
