@@ -1,43 +1,74 @@
 package text
 
-import "bytes"
+import (
+	"bytes"
+	"iter"
+)
 
-// colorPattern matches terminal color codes. In pasted text the escape character may be missing, or
-// spelled ^[.
-var colorPattern = LazyRegexp(`(\x1b|\^\[)(\[[\d;?]*[a-zA-Z]|\(B)|\[\d[\d;]*m`)
+// escapeSpellings are the escape character, and how terminals and log collectors spell it.
+var escapeSpellings = []string{"\x1b", "^[", `\u001b`, `\u001B`, `\x1b`, `\033`, "#033"}
 
-// mayHaveColors is a fast prefilter for colorPattern: few lines have colors, but many have other
-// brackets, such as the node list [N1, N2] or a JSON array.
-func mayHaveColors(output []byte) bool {
-	if bytes.IndexByte(output, '\x1b') >= 0 {
-		return true
-	}
-	for {
-		before, after, found := bytes.Cut(output, []byte("["))
-		if !found {
-			return false
+// Colors yields the start and the end index of each terminal color code in output. It does not read
+// output before the end of the code that it has yielded last.
+func Colors(output []byte) iter.Seq2[int, int] {
+	return func(yield func(start, end int) bool) {
+		if bytes.IndexByte(output, '[') < 0 && bytes.IndexByte(output, '\x1b') < 0 {
+			return
 		}
-		output = bytes.TrimLeft(after, "0123456789;")
-		hasSpelledEscape := bytes.HasSuffix(before, []byte("^"))
-		hasColorNumbers := len(output) < len(after) && bytes.HasPrefix(output, []byte("m"))
-		if hasSpelledEscape || hasColorNumbers {
-			return true
+		done := 0
+		for at, c := range output {
+			if c != '[' && c != '(' || at < done {
+				continue
+			}
+			before, isEscaped := cutEscape(output[done:at])
+			if length := colorLength(output[at:], isEscaped); length > 0 {
+				start := done + len(before)
+				if done = at + length; !yield(start, done) {
+					return
+				}
+			}
 		}
 	}
 }
 
-// StripColors returns output without terminal color codes. The result may share memory with output.
-func StripColors(output []byte) []byte {
-	if mayHaveColors(output) {
-		return colorPattern().ReplaceAll(output, nil)
+// cutEscape returns text without the escape character at its end, and whether it had one.
+func cutEscape(text []byte) (before []byte, found bool) {
+	for _, spelling := range escapeSpellings {
+		if before, found = bytes.CutSuffix(text, []byte(spelling)); found && spelling[0] == '\\' {
+			return bytes.TrimRight(before, `\`), true // nested JSON doubles the backslashes
+		} else if found {
+			return before, true
+		}
 	}
-	return output
+	return text, false
 }
 
-// FindColors returns the start and end index of each terminal color code in output.
-func FindColors(output []byte) [][]int {
-	if mayHaveColors(output) {
-		return colorPattern().FindAllIndex(output, -1)
+// colorLength returns the length of the code that begins with the bracket at the start of text, or
+// 0 if there is none. Pasted text may have lost the escape character, so a code such as "[31m"
+// counts without it.
+func colorLength(text []byte, isEscaped bool) int {
+	end := len(text) - len(bytes.TrimLeft(text[1:], "0123456789;?"))
+	if end == len(text) {
+		return 0
 	}
-	return nil
+	isLetter := 'a' <= text[end]|0x20 && text[end]|0x20 <= 'z'
+	switch {
+	case text[0] == '(' && isEscaped && text[1] == 'B', // tput sgr0 also resets the character set
+		text[0] == '[' && isEscaped && isLetter,
+		text[0] == '[' && text[end] == 'm' && '0' <= text[1] && text[1] <= '9':
+		return end + 1
+	}
+	return 0
+}
+
+// StripColors returns a copy of output without terminal color codes.
+func StripColors(output []byte) []byte { return AppendWithoutColors(nil, output) }
+
+// AppendWithoutColors appends output to kept, without terminal color codes. kept may be output[:0].
+func AppendWithoutColors(kept, output []byte) []byte {
+	done := 0
+	for start, end := range Colors(output) {
+		kept, done = append(kept, output[done:start]...), end
+	}
+	return append(kept, output[done:]...)
 }

@@ -70,8 +70,8 @@ func Mask(content []byte) (masked []byte) {
 	}
 	for line := range bytes.Lines(content) {
 		blank(0, marginLength(line))
-		for _, color := range text.FindColors(line[:min(len(line), maxLineLength)]) {
-			blank(color[0], color[1])
+		for start, end := range text.Colors(line[:min(len(line), maxLineLength)]) {
+			blank(start, end)
 		}
 		if start, rest, ok := findQuerySummary(line, content[offset+len(line):]); ok {
 			blank(start, len(line)+len(rest))
@@ -141,9 +141,9 @@ type wordSplitter struct {
 func (s *wordSplitter) split(line []byte, offset int) (words []word, width int) {
 	*s = wordSplitter{line: line, lineOffset: offset, words: s.words[:0], letters: s.letters[:0]}
 	start := 0
-	for _, color := range text.FindColors(line) {
-		s.scan(start, color[0])
-		start = color[1]
+	for colorStart, colorEnd := range text.Colors(line) {
+		s.scan(start, colorStart)
+		start = colorEnd
 	}
 	s.scan(start, len(line))
 	s.endWord()

@@ -11,7 +11,6 @@ var (
 	blanks         = newCharset(" \t")
 	numberOrDate   = newCharset("0123456789.+-_/TZ")
 	fractionOrZone = newCharset("0123456789.,:+-Z") // the end of a timestamp, after its seconds
-	colorCode      = newCharset("0123456789;")      // the parameters of an ANSI color sequence
 )
 
 func newCharset(characters string) *charset {

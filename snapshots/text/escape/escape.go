@@ -126,47 +126,12 @@ func MarshalJSON(value any, prefix, indent string) ([]byte, error) {
 	encoder.SetEscapeHTML(false)
 	err := encoder.Encode(value)
 	text := escapeJSON(bytes.TrimSuffix(b.Bytes(), []byte("\n")))
-	if prefix+indent == "" {
+	if err != nil || prefix+indent == "" {
 		return text, err
 	}
-	return indentJSON(text, prefix, indent), err
-}
-
-// indentJSON is like json.Indent for valid JSON without white space. It is several times faster,
-// because it does not validate its input.
-func indentJSON(compact []byte, prefix, indent string) []byte {
-	out := make([]byte, 0, 2*len(compact))
-	lineStart := []byte("\n" + prefix)
-	for i := 0; i < len(compact); i++ {
-		switch c := compact[i]; c {
-		case '"':
-			start := i
-			for i++; compact[i] != '"'; i++ {
-				if compact[i] == '\\' {
-					i++
-				}
-			}
-			out = append(out, compact[start:i+1]...)
-		case '{', '[':
-			if next := compact[i+1]; next == '}' || next == ']' {
-				out = append(out, c, next)
-				i++
-			} else {
-				lineStart = append(lineStart, indent...)
-				out = append(append(out, c), lineStart...)
-			}
-		case '}', ']':
-			lineStart = lineStart[:len(lineStart)-len(indent)]
-			out = append(append(out, lineStart...), c)
-		case ',':
-			out = append(append(out, c), lineStart...)
-		case ':':
-			out = append(out, ": "...)
-		default:
-			out = append(out, c)
-		}
-	}
-	return out
+	var indented bytes.Buffer
+	err = json.Indent(&indented, text, prefix, indent)
+	return indented.Bytes(), err
 }
 
 // EncodeJSON writes value to w in the style of all JSON reports: escaped as by MarshalJSON,
