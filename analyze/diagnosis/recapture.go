@@ -30,7 +30,7 @@ func (r *Result) OnNewCapture(question string) string {
 // CapturePlace returns the phrase that completes "run this" for the result of OnNewCapture.
 func (r *Result) CapturePlace() string {
 	if r.ranCaptureScript() {
-		return "on a new capture (taken in the same way)"
+		return "on a new capture (taken the same way)"
 	}
 	return "on a node"
 }

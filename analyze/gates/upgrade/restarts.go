@@ -311,7 +311,7 @@ func (e *evaluator) addRestartStep(target cluster.Release, restarts Restarts) {
 	ids := idsOf(restarts.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
 	gate := message.Verbatim(e.report.checked.OnNewCapture("whatif --without NODE" + e.request.sharedFlags()))
-	precaution := "run this command " + e.report.checked.CapturePlace() + ", "
+	precaution := "run this " + e.report.checked.CapturePlace() + ", "
 	if hasRedundancy {
 		precaution += "and wait for a YES."
 	} else { // the answer may never be yes

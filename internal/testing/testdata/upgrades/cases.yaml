@@ -295,7 +295,7 @@
   exit: [0]
   says:
     - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*experimental-enable-vqueues.*#6061.*#5587.*Back up.*/cluster-health'
-    - '(?s)taken in the same way.*restate-lint whatif --without NODE NEW-CAPTURE\n'
+    - '(?s)taken the same way.*restate-lint whatif --without NODE NEW-CAPTURE\n'
     - 'restate-lint upgrade --to 1\.8\.1 NEW-CAPTURE\n'
     - '--all adds .*2 changes in behavior'
   never: [' CAPTURE', 'full\.tar', preflight-signal-recording, sys_vqueues]
