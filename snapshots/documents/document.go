@@ -33,7 +33,14 @@ type Document struct {
 	// Size is the length of the document in bytes, and CompactSize the same without white space.
 	// Both are 0 unless the document is a JSON object that was read to its end.
 	Size, CompactSize int64
+	// SizeBeforeMasking is the CompactSize that a schema registry had before the capture script masked
+	// its secrets. It is 0 for a document in which nothing is masked.
+	SizeBeforeMasking int64
 }
+
+// IsMasked reports whether the capture script has replaced secrets in the document, which therefore
+// must not be written back to the metadata store. The receiver may be nil.
+func (d *Document) IsMasked() bool { return d != nil && d.SizeBeforeMasking > 0 }
 
 // Key returns the metadata key of the document, such as "nodes_config" or "pp_epoch_3".
 func (d *Document) Key() string {
@@ -63,7 +70,8 @@ func (d *Document) Text() ([]byte, error) {
 
 // FindDifferent compares each of the given documents with d, and returns the ones whose content
 // differs. It ignores formatting and the order of top-level arrays, because Restate prints nodes
-// and logs in random order. An incomplete or unreadable document always differs.
+// and logs in random order. An incomplete or unreadable document always differs. A masked
+// document equals an unmasked one of the same version.
 func (d *Document) FindDifferent(others ...*Document) []*Document {
 	want, err := d.contentHashes()
 	if err != nil || !d.Complete {
@@ -72,6 +80,9 @@ func (d *Document) FindDifferent(others ...*Document) []*Document {
 	return lists.Filter(others, func(other *Document) bool {
 		if !other.Complete || other.Kind != d.Kind || other.Version != d.Version {
 			return true
+		}
+		if other.IsMasked() != d.IsMasked() {
+			return false
 		}
 		got, err := other.contentHashes()
 		return err != nil || !slices.Equal(got, want)

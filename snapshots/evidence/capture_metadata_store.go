@@ -186,6 +186,9 @@ func (c *Capture) StoredSize(document *documents.Document, atLeast int64) (size 
 	if size, ok := c.sizeInCopiedStore(document); ok {
 		return size, true
 	}
+	if document.IsMasked() {
+		return document.SizeBeforeMasking * 7 / 8, false
+	}
 	end := document.Source.Size
 	for _, other := range c.Documents {
 		if other.Source == document.Source && other.Offset > document.Offset {

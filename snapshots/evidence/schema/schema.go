@@ -14,6 +14,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// Mask is the value that the capture script writes in place of a string that may be secret.
+const Mask = "<REDACTED>"
+
 // A Registry is the decoded schema registry: the services and their deployments. It keeps only what
 // rules need, and never the value of a header, a property or a URL component that may be secret.
 type Registry struct {
@@ -172,6 +175,8 @@ func (r *Registry) ServicesByDeployment() map[text.Untrusted][]*ServiceRevision 
 func Decode(document *documents.RawDocument) *Registry {
 	document.Source.HasSecrets = true
 	registry := &Registry{Document: document.Document, latestDeployments: make(map[text.Untrusted]text.Untrusted)}
+	size, _ := document.Fields.Optional("size_before_masking", "size before masking", nil).UintUpTo(math.MaxUint32)
+	document.SizeBeforeMasking = int64(size)
 	registry.Legacy = !document.HasAnyField("deployments_v2") && document.HasAnyField("services", "deployments")
 	document.DecodeList("deployments_v2", func(v text.Value) bool { return registry.addDeployment("", v) })
 	document.DecodeList("deployments", func(v text.Value) bool {
@@ -203,11 +208,12 @@ func sortSecrets(secrets []Secret) {
 	})
 }
 
-// findSecretFields returns a Secret for each of fields whose name suggests one. kind is
-// the noun for such a field, such as "header".
+// findSecretFields returns a Secret for each of fields whose name suggests one, unless its
+// value is masked. kind is the noun for such a field, such as "header".
 func findSecretFields(fields text.Value, kind, owner string) (secrets []Secret) {
-	fields.ForEach(func(name, _ gjson.Result) bool {
-		if fields.IsObject() && documents.IsSecretName(name.Str) && len(secrets) < documents.MaxGaps {
+	fields.ForEach(func(name, value gjson.Result) bool {
+		isSecret := documents.IsSecretName(name.Str) && value.Str != Mask
+		if fields.IsObject() && isSecret && len(secrets) < documents.MaxGaps {
 			secrets = append(secrets, Secret{
 				Description: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(),
 				Owner:       owner,

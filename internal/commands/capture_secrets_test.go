@@ -1,0 +1,309 @@
+package commands_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
+	"restate-lint/snapshots/evidence"
+)
+
+// maskedRegistries has a row for each layout of the schema registry. Each «A|B» is A in the output
+// of restatectl, and B in the capture. Every secret contains the word "hidden".
+var maskedRegistries = map[string]string{
+	"nothing secret": `{"version": 1, "deployments_v2": [{"id": "dp_1", "delivery_options": {"additional_headers": {}},
+		"ty": {"Lambda": {"arn": "arn:aws:lambda:f"}}, "services": [{"name": "1e3", "documentation": "\"{[\\"}]}]}`,
+	"no registry": `null`,
+	"up to Restate 1.4": `{"version": 1, "services": {"A": {"location": {"latest_deployment": "dp_1"}}},
+		"deployments": [["dp_1", {"metadata": {"ty": {"Http": {"address": "http://«me:hidden|REDACTED»@a:1/"}},
+		"delivery_options": {"additional_headers": {"id": "«hidden|<REDACTED>»"}}}, "services": [{"name": "A"}]}]]}`,
+	"headers": `{"version": 1, "deployments_v2": [{"id": "dp_1", "sdk_version": "go/1", "delivery_options":
+		{"additional_headers": {"x/services": "«\"}]: hidden\\|<REDACTED>»", "name": "«hidden\\\"\"é|<REDACTED>»"}}}]}`,
+	"addresses": `{"version": 1, "deployments_v2": [
+		{"ty": {"Http": {"address": "https://«hidden:hid@den|REDACTED»@[::1]:9/a@b?«key=hidden#hidden|REDACTED»"}}},
+		{"ty": {"Http": {"address": "http://a/?«hidden@b|REDACTED»", "http_version": "HTTP/2.0"}}},
+		{"ty": {"Http": {"address": "«http://me:hidden/hidden@a/|<REDACTED>»"}}}]}`,
+	"Kafka": `{"version": 1, "kafka_clusters": [{"name": "events", "properties": {"name": "«hidden|<REDACTED>»"}}],
+		"subscriptions": [["sub_1", {"id": "sub_1", "metadata": {"sink": "«0012|<REDACTED>»"},
+		"sink": {"Service": {"name": "A"}}, "source": {"Kafka": {"cluster": "events", "topic": "t"}}}]]}`,
+	"fields of a later release": `{"version": 1, "keys": ["«hidden|<REDACTED>»", -1.5e3, true],
+		"deployments_v2": [{"ty": {"Http": {"auth": {"Basic": "«hidden|<REDACTED>»"}}}}]}`,
+}
+
+// expandMasks returns a row of maskedRegistries as restatectl prints it, and as it must be captured.
+func expandMasks(row string) (printed, captured string) {
+	parts := strings.Split(row, "«")
+	printed, captured = parts[0], parts[0]
+	for _, part := range parts[1:] {
+		secret, rest, _ := strings.Cut(part, "|")
+		mask, rest, _ := strings.Cut(rest, "»")
+		printed, captured = printed+secret+rest, captured+mask+rest
+	}
+	if len(parts) > 1 {
+		size := evidence.CompactJSONSize(strings.NewReader(printed))
+		captured = fmt.Sprintf("%s,\n  \"size_before_masking\": %d}", strings.TrimSuffix(captured, "}"), size)
+	}
+	return printed + "\n", captured + "\n"
+}
+
+// callScript calls a function of the capture script, after defining further functions.
+func callScript(t *testing.T, definitions, call, input string) (stdout, stderr string, code int) {
+	t.Helper()
+	_, script, _ := runCLI(t, nil, "capture")
+	script = strings.TrimSuffix(script, "main\n") + "export LC_ALL=C\n" + definitions + "\n" + call
+	var output, errors strings.Builder
+	command := exec.Command(testtool.Require(t, "sh"), "-c", script)
+	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(input), &output, &errors
+	if err := command.Run(); command.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return output.String(), errors.String(), command.ProcessState.ExitCode()
+}
+
+func TestCaptureScript_MasksRegistryWithEveryAwk(t *testing.T) {
+	t.Parallel()
+	// original-awk is Debian's name for the awk of the BSDs and of macOS.
+	for _, awk := range []string{"awk", "mawk", "gawk", "original-awk", "busybox awk"} {
+		if _, err := exec.LookPath(strings.Fields(awk)[0]); err != nil {
+			continue
+		}
+		useAwk := `awk() { command ` + awk + ` "$@"; }`
+		for name, row := range maskedRegistries {
+			t.Run(awk+"/"+name, func(t *testing.T) {
+				printed, want := expandMasks(row)
+				got, problem, code := callScript(t, useAwk, "mask_registry", printed)
+				if code != 0 {
+					t.Fatalf("mask_registry exits with %d: %s", code, problem)
+				}
+				if diff := cmp.Diff(want, got); diff != "" {
+					t.Errorf("masked registry mismatch (-want +got):\n%s", diff)
+				}
+			})
+		}
+		for name, input := range map[string]string{
+			"plain text":       "password: hidden\n",
+			"cut in a string":  `{"kafka_clusters": [{"properties": {"a": "hidden`,
+			"cut after a key":  `{"kafka_clusters": [{"properties": {"a": `,
+			"a missing quote":  `{"kafka_clusters": [{"properties": {"a: "hidden", "b": "hidden"}}]}`,
+			"text before JSON": `warning "hidden": {"version": 1}`,
+			"text after JSON":  `{"version": 1} "hidden"`,
+		} {
+			t.Run(awk+"/"+name, func(t *testing.T) {
+				got, problem, code := callScript(t, useAwk, "mask_registry", input)
+				if code == 0 {
+					t.Error("mask_registry succeeds, want a failure")
+				}
+				if strings.Contains(got+problem, "hidden") {
+					t.Errorf("mask_registry prints %q and %q, want no secret", got, problem)
+				}
+			})
+		}
+	}
+}
+
+func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
+	t.Parallel()
+	const registry = "run_masked restatectl metadata get --key schema_registry"
+	for name, test := range map[string]struct {
+		definitions, call, want string
+		code                    int
+	}{
+		"restatectl quotes a value": {
+			`within() { echo 'Error: invalid type: string "hidden", expected a map' >&2; return 7; }`,
+			registry, "Error: invalid type: string <REDACTED>\n", 7,
+		},
+		"restatectl times out": {
+			`within() { printf '{"a": "hidden'; return 124; }`,
+			registry, `{"a": the schema registry is not valid JSON` + "\n", 124,
+		},
+		"awk fails": {`within() { echo '{"a": "hidden"}'; }; awk() { cat >/dev/null; return 2; }`, registry, "", 1},
+		"a log has an address": {
+			`within() { echo 'calling http://me:hidden@a/ failed'; }`,
+			"run_masked tail -c 9 log", "calling http://REDACTED@a/ failed\n", 0,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			stdout, stderr, code := callScript(t, test.definitions, test.call, "")
+			if got := stdout + stderr; got != test.want {
+				t.Errorf("the output is %q, want %q", got, test.want)
+			}
+			if code != test.code {
+				t.Errorf("the exit code is %d, want %d", code, test.code)
+			}
+		})
+	}
+}
+
+// captureWithPasswords extracts a real capture whose registry has a header and a Kafka password,
+// both of which begin with EXAMPLE. It returns its folder and the path of the registry.
+func captureWithPasswords(t *testing.T) (dir, registry string) {
+	t.Helper()
+	dir = t.TempDir()
+	archive := testpath.Captures("deployed/password.tar.gz")
+	if output, err := exec.Command(testtool.Require(t, "tar"), "-xzf", archive, "-C", dir).CombinedOutput(); err != nil {
+		t.Fatalf("tar failed: %v\n%s", err, output)
+	}
+	return filepath.Join(dir, "capture"), filepath.Join(dir, "capture", "metadata", "schema_registry.json")
+}
+
+// maskFile replaces a schema registry with what the capture script makes of it.
+func maskFile(t *testing.T, registry string) {
+	t.Helper()
+	masked, problem, code := callScript(t, "", "mask_registry", readFile(t, registry))
+	if code != 0 {
+		t.Fatalf("mask_registry exits with %d: %s", code, problem)
+	}
+	addFile(t, registry, []byte(masked))
+}
+
+func TestCaptureScript_WritesNoSecretOfRegistry(t *testing.T) {
+	t.Parallel()
+	original, _ := captureWithPasswords(t)
+	host, temporary := t.TempDir(), t.TempDir()
+	writeProgram(t, filepath.Join(host, "restatectl"), `#!/bin/sh
+case "$*" in
+*--version) echo restatectl 1.7.12 ;;
+*'metadata get'*) for key; do :; done; cat "$CAPTURE/metadata/$key.json" ;;
+*) exit 1 ;;
+esac`)
+	// This rm keeps the temporary files for the test.
+	writeProgram(t, filepath.Join(host, "rm"), "#!/bin/sh\nfind \"$TMPDIR\" -type f -exec cat {} + >>written 2>/dev/null\n"+
+		"PATH=${PATH#*:} exec rm \"$@\"")
+	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
+	command := exec.Command(testtool.Require(t, "sh"), "-s")
+	command.Env = append(os.Environ(), "CAPTURE="+original, "TMPDIR="+temporary, "PATH="+host+":"+os.Getenv("PATH"))
+	command.Dir, command.Stdin = host, strings.NewReader(script)
+	archive, err := command.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range map[string]string{"archive": string(archive), "temporary files": readFile(t, host, "written")} {
+		if strings.Contains(content, "EXAMPLE") {
+			t.Errorf("a secret is in the %s", name)
+		}
+		if !strings.Contains(content, `"sasl.password": "<REDACTED>"`) {
+			t.Errorf("the masked registry is not in the %s", name)
+		}
+	}
+	if want := `"schema_registry": 2}`; !bytes.Contains(archive, []byte(want)) {
+		t.Errorf("the manifest lacks the final version %s", want)
+	}
+}
+
+// reportedRules returns the rules of the findings of check.
+func reportedRules(t *testing.T, capture string) string {
+	t.Helper()
+	_, report, _ := runCLI(t, nil, "check", "--format", "json", capture)
+	return gjson.Get(report, "captures.0.findings.#.rule").Raw
+}
+
+func TestMaskedRegistry_ChangesOnlyTheFindingsOnSecrets(t *testing.T) {
+	t.Parallel()
+	dir, registry := captureWithPasswords(t)
+	t.Run("an older capture is reported", func(t *testing.T) {
+		if got := reportedRules(t, dir); strings.Count(got, "secrets-in-snapshot") != 2 {
+			t.Errorf("the findings are %s, want two secrets", got)
+		}
+	})
+	goldens := t.TempDir()
+	runCLI(t, nil, "golden", "accept", "--dir", goldens, "--root", filepath.Dir(dir), dir)
+	maskFile(t, registry)
+	t.Run("the golden file loses two warnings", func(t *testing.T) {
+		_, got, _ := runCLI(t, nil, "golden", "check", "--dir", goldens, "--root", filepath.Dir(dir), dir)
+		if want := "capture: findings changed: 2 resolved\n"; !strings.HasPrefix(got, want) {
+			t.Errorf("golden check prints:\n%s\nwant the beginning %q", got, want)
+		}
+	})
+	redacted := filepath.Join(t.TempDir(), "redacted.tar")
+	if code, _, problem := runCLI(t, nil, "redact", "--output", redacted, dir); code != 0 {
+		t.Fatalf("redact exits with %d: %s", code, problem)
+	}
+	for name, capture := range map[string]string{"capture": dir, "redacted copy": redacted} {
+		t.Run(name, func(t *testing.T) {
+			if got := reportedRules(t, capture); strings.Contains(got, "secrets-in-snapshot") {
+				t.Errorf("the findings are %s, want no secret", got)
+			}
+			_, _, got := runCLI(t, nil, "export", "-o", t.TempDir(), capture)
+			if want := "must not be put back"; !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
+				t.Errorf("export warns %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestMaskedRegistry_KeepsItsSize(t *testing.T) {
+	t.Parallel()
+	dir, registry := captureWithPasswords(t)
+	addFile(t, registry, []byte(strings.Replace(readFile(t, registry), "EXAMPLE", strings.Repeat("x", 1<<20), 1)))
+	size := func() int64 {
+		capture := testcapture.FindAll(t, dir)[0]
+		size, _ := capture.StoredSize(capture.Schema, 0)
+		return size
+	}
+	want := size()
+	maskFile(t, registry)
+	if got := size(); got != want {
+		t.Errorf("StoredSize() = %d after masking, want %d", got, want)
+	}
+}
+
+// A copy of the store beside a full capture has the same registry without masks.
+func TestMaskedRegistry_YieldsToAnUnmaskedCopy(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"a-copy.json", "z-copy.json"} {
+		t.Run(name, func(t *testing.T) {
+			dir, registry := captureWithPasswords(t)
+			want, original := reportedRules(t, dir), readFile(t, registry)
+			addFile(t, filepath.Join(dir, "metadata", name), []byte(original))
+			maskFile(t, registry)
+			if got := reportedRules(t, dir); got != want {
+				t.Errorf("the findings are %s, want %s", got, want)
+			}
+			exported := t.TempDir()
+			runCLI(t, nil, "export", "-o", exported, dir)
+			if diff := cmp.Diff(original, readFile(t, exported, "schema_registry.json")); diff != "" {
+				t.Errorf("exported registry mismatch (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestMaskedRegistry_IsNotOfferedAsBackup(t *testing.T) {
+	t.Parallel()
+	dir, registry := captureWithPasswords(t)
+	maskFile(t, registry)
+	addFile(t, filepath.Join(dir, "metadata", "partition_table.json"), []byte("null\n")) // the store has lost it
+	_, report, _ := runCLI(t, nil, "check", "--format", "json", dir)
+	got := gjson.Get(report, `captures.0.plan.#(action=="save-node-state").do`).Str
+	if want := "must not be put back"; !strings.Contains(got, want) {
+		t.Errorf("the step that keeps the capture is %q, want it to contain %q", got, want)
+	}
+}
+
+// The script must fetch the snapshot that latest.json names before any other, and must not spend its
+// time limit on thousands of others.
+func TestCaptureScript_DownloadsNamedSnapshotsFirst(t *testing.T) {
+	t.Parallel()
+	const named, others = "*/lsn_9-snap_9/metadata.json\n", "*metadata.json\n"
+	for listed, want := range map[int]string{1: named, 2: named + others, 5000: named} {
+		t.Run(fmt.Sprint(listed, " snapshots"), func(t *testing.T) {
+			work := t.TempDir()
+			addFile(t, filepath.Join(work, "bucket/0/latest.json"), []byte(`{"path": "lsn_9-snap_9", "version": "V1"}`))
+			addFile(t, filepath.Join(work, "capture/list.txt"), bytes.Repeat([]byte("0/lsn/metadata.json\n"), listed))
+			definitions := fmt.Sprintf(`work='%s' destination=list; download() { echo "$3"; }`, work)
+			if got, _, _ := callScript(t, definitions, "download_snapshot_metadata s3://bucket/", ""); got != want {
+				t.Errorf("the script downloads %q, want %q", got, want)
+			}
+		})
+	}
+}
