@@ -35,8 +35,12 @@ var declared = slices.Concat(
 var docs embed.FS
 
 // documented holds a copy of each declared rule, to which the rule's documentation from the folder
-// docs has been added.
-var documented = lists.Map(declared, func(rule *lint.Rule) *lint.Rule { return lint.WithDocs(docs, *rule) })
+// docs and the evidence that it consults have been added.
+var documented = lists.Map(declared, func(rule *lint.Rule) *lint.Rule {
+	completed := lint.WithDocs(docs, *rule)
+	completed.Consults = consultedBy(rule.ID)
+	return completed
+})
 
 // All returns a copy of every rule, sorted by id. The caller may change the copies.
 func All() []*lint.Rule {

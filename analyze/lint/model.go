@@ -3,6 +3,7 @@ package lint
 import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A Model provides the knowledge about a cluster that is inferred from a capture, rather than read
@@ -16,6 +17,13 @@ type Model interface {
 	CountLost(*snapshots.Segment) int
 	// UntrimmableLogs returns the logs that are known to lack the quorum for a trim.
 	UntrimmableLogs() []cluster.LogID
+}
+
+// A RequestLog is a Model that knows which requests of the capture failed.
+type RequestLog interface {
+	// WhyUnanswered returns a clause that names a failed request for evidence of the given kind, or ""
+	// if there is none.
+	WhyUnanswered(documents.Kind) string
 }
 
 // ModelChecks supplies the functions of a rule that needs a particular implementation of Model. See

@@ -89,6 +89,27 @@ func (p *Pass) callChecks(checks Checks) {
 	if run != nil {
 		run(p)
 	}
+	p.requireAnswers()
+}
+
+// requireAnswers marks the rule as undecided if a request failed for evidence that it requires or
+// consults. That holds even if the rule ran on a part of the answer, or on a node's cached copy.
+func (p *Pass) requireAnswers() {
+	requests, ok := p.Model.(RequestLog)
+	if !ok {
+		return
+	}
+	for _, kind := range slices.Concat(p.rule.Requires, p.rule.Consults) {
+		if reason := requests.WhyUnanswered(kind); reason != "" && !p.isMissing(kind) {
+			p.MarkUndecided(reason)
+		}
+	}
+}
+
+// isMissing reports whether the rule's result will list the document as missing.
+func (p *Pass) isMissing(kind documents.Kind) bool {
+	return slices.Contains(p.output.MissingDocuments, kind) ||
+		slices.Contains(p.rule.Requires, kind) && !p.Snapshot.IsFullyCaptured(kind)
 }
 
 // Target returns the Restate release of a planned upgrade. If it is zero, rules check against the

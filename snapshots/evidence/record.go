@@ -165,7 +165,7 @@ func (rec *CaptureRecord) recordUncopiedConfig(source *text.Source, entry *recor
 		return
 	}
 	if isCopy {
-		reason := "the capture could not copy this configuration file: " + text.Truncate(entry.error.Str, 80)
+		reason := ReasonUncopiedConfig + text.Truncate(entry.error.Str, 80)
 		gap := documents.SkippedInput(text.Untrusted(text.Truncate(file, 300)), reason)
 		rec.uncopiedConfigs = append(rec.uncopiedConfigs, gap)
 	}
@@ -271,6 +271,10 @@ func (rec *CaptureRecord) describePartialResult(request *Request) string {
 	}
 	return "no response from " + wording.JoinAnd(nodes)
 }
+
+// ReasonUncopiedConfig begins the reason of a gap for a server configuration that the capture script
+// failed to copy.
+const ReasonUncopiedConfig = "the capture could not copy this configuration file: "
 
 // reasonStoreUnresponsive is the reason of a gap for a document that is missing because the
 // metadata store did not respond.

@@ -80,13 +80,10 @@ func (e *recordEntry) asksForAllFiles() bool {
 
 // isEmptyListing reports whether the command listed the snapshot repository and found no files.
 func (e *recordEntry) isEmptyListing() bool {
-	command := e.command.String()
-	if strings.HasPrefix(command, "aws s3 ls ") {
-		// aws exits with 1 and no message if there are no files. Real errors have a message or
-		// another exit code.
-		return e.exit.Int() == 1 && e.error.String() == ""
-	}
-	return strings.HasPrefix(command, "find ") && !e.failed() && e.empty.Bool()
+	// aws exits with 0 for an empty bucket, but with 1 for an empty prefix. Real errors have a message
+	// or another exit code.
+	isEmptyPrefix := strings.HasPrefix(e.command.Str, "aws s3 ls ") && e.exit.Int() == 1 && e.error.String() == ""
+	return isEmptyPrefix || e.listsRepository() && !e.failed() && e.empty.Bool()
 }
 
 // field returns where the JSON field name is kept, or nil for an unknown field.

@@ -29,6 +29,12 @@ const (
 	// FinalVersionRequest reads a document again at the end of the capture. It counts as failed
 	// only if the nodes use a newer version than the first read returned.
 	FinalVersionRequest documents.Kind = "final-version"
+	// SegmentProbe makes the members of a sealed segment report their copies of it.
+	SegmentProbe documents.Kind = "segment-probe"
+	// ServerLogRequest copies the end of a server log.
+	ServerLogRequest documents.Kind = "server-log"
+	// OtherRequest is a command that restate-lint does not know.
+	OtherRequest documents.Kind = "other-request"
 )
 
 // A FailedRequest is a request of a capture that returned no result, or a result without the rows
@@ -151,17 +157,15 @@ const unknownColumnError = "No field named"
 func (rec *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	identity := entry.identifyRequest()
 	rec.addFailure(identity, request, entry.error.String())
-	if strings.HasPrefix(entry.command.String(), "aws s3 ls ") { // identified only if it has an error
-		identity.Kind = documents.SnapshotRepository
-	}
-	hasOutput := !request.Failed && !entry.empty.Bool()
+	hasOutput := !request.Failed && !entry.empty.Bool() && identity.Reason != DownloadFailed
 	if identity.Kind != "" && hasOutput && len(rec.answered) < text.MaxElements {
 		rec.answered = append(rec.answered, identity)
 	}
 }
 
 // identifyRequest returns a FailedRequest that says what the command asked for (the fields Kind and
-// Key), and through which node (Through). Kind is "" for a command whose failure is not recorded.
+// Key), and through which node (Through). Kind is "" for a command whose failure is not recorded:
+// the listing of an empty repository, and the questions why no node was found.
 func (e *recordEntry) identifyRequest() FailedRequest {
 	command := e.command.String()
 	through, _ := cluster.ParseNodeID(e.through.String()) // 0 if missing
@@ -184,17 +188,33 @@ func (e *recordEntry) identifyRequest() FailedRequest {
 		return FailedRequest{Kind: StatusRequest}
 	case isRestatectl && strings.HasSuffix(command, " metadata-server list-servers"):
 		return FailedRequest{Kind: MetadataServersRequest}
-	case strings.HasPrefix(command, "aws s3 cp ") && e.error.String() != "":
-		return FailedRequest{Kind: documents.SnapshotRepository, Reason: DownloadFailed}
-	// aws exits with 1 and no message if there are no files
-	case strings.HasPrefix(command, "aws s3 ") && e.error.String() != "", strings.HasPrefix(command, "find "):
+	case isRestatectl && strings.Contains(command, " replicated-loglet info"):
+		return FailedRequest{Kind: SegmentProbe}
+	case isRestatectl, strings.HasPrefix(command, "sh -c restatectl "), e.isEmptyListing():
+		return FailedRequest{}
+	case e.listsRepository():
 		return FailedRequest{Kind: documents.SnapshotRepository}
+	case strings.HasPrefix(command, "aws s3 cp"), strings.HasPrefix(command, "grep -c"):
+		return FailedRequest{Kind: documents.SnapshotRepository, Reason: DownloadFailed}
+	case strings.HasPrefix(command, "tail -c"):
+		return FailedRequest{Kind: ServerLogRequest}
+	case strings.HasPrefix(command, "ls -la"), strings.HasSuffix(command, documents.MarkerFile):
+		return FailedRequest{Kind: documents.ClusterMarker}
+	case strings.HasPrefix(command, "awk -f"), strings.Contains(command, "/proc/1/environ"):
+		return FailedRequest{Kind: documents.ServerConfigs}
 	}
-	return FailedRequest{}
+	return FailedRequest{Kind: OtherRequest}
 }
 
-// maxDownloadError limits the ErrorText of a request with the reason DownloadFailed, in bytes.
-const maxDownloadError = 320
+// readsFiles reports whether the request reads files or a bucket, and does not go to the cluster.
+func (r *FailedRequest) readsFiles() bool {
+	return slices.Contains([]documents.Kind{
+		documents.SnapshotRepository, documents.ClusterMarker, documents.ServerConfigs, ServerLogRequest, OtherRequest,
+	}, r.Kind)
+}
+
+// maxFileError limits the ErrorText of a request that reads files, in bytes.
+const maxFileError = 320
 
 // addFailure completes the given FailedRequest with the error or the missing nodes of request, and
 // appends it to rec.failedRequests. The argument problem is the error output of the request.
@@ -203,17 +223,16 @@ const maxDownloadError = 320
 // failed only because a key, table or column does not exist, or because the schema registry has the
 // compact encoding.
 func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
-	isAbsent := request.NotFound && failed.Kind != documents.SnapshotRepository
 	isOtherRelease := strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
 	switch {
 	case failed.Kind == "" || len(rec.failedRequests) >= text.MaxElements:
 		return
-	case failed.Reason == DownloadFailed && request.Failed: // aws prints the path before the cause
-		request.ErrorText = escape.Sanitize(text.Truncate(StripURLCredentials(problem), maxDownloadError))
-		request.IsErrorTruncated = len(problem) > maxDownloadError
+	case failed.readsFiles() && request.Failed: // programs print the path before the cause
+		request.ErrorText = escape.Sanitize(text.Truncate(StripURLCredentials(problem), maxFileError))
+		request.IsErrorTruncated = len(problem) > maxFileError
 	case request.tlsFailure != "":
 		failed.Reason = request.tlsFailure
-	case request.Failed && !isAbsent && !isOtherRelease:
+	case request.Failed && !request.NotFound && !isOtherRelease:
 		_, failed.Reason = classifyError(problem)
 	case request.Failed || !strings.Contains(problem, partialResultsPrefix):
 		return

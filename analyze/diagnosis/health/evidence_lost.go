@@ -40,11 +40,17 @@ type LostEvidence struct {
 	Undelivered evidence.FailureReason `json:"-"`
 	// Reason is why the request failed, copied from evidence.FailedRequest.
 	Reason evidence.FailureReason `json:"-"`
+	// ShowsFault is true if the status tells of the failure as a fault of the node that was asked. It is
+	// set only in Status.FailedRequests.
+	ShowsFault bool `json:"-"`
 
 	kind            documents.Kind
 	explained       bool // see isExplainedByFault
 	mayRefuteOutage bool // see Requirement
 }
+
+// Kind returns the kind of the request: see evidence.FailedRequest.
+func (l *LostEvidence) Kind() documents.Kind { return l.kind }
 
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
@@ -229,6 +235,15 @@ var queryNames = map[documents.Kind]string{
 	documents.LiveProcessors: "the query for partition status",
 }
 
+// otherRequestNames describe the requests that no claim needs, and that no step repeats.
+var otherRequestNames = map[documents.Kind]string{
+	evidence.SegmentProbe:     "the request for the copies of a sealed segment",
+	evidence.ServerLogRequest: "the copy of a server log",
+	documents.ClusterMarker:   "the request for a data directory",
+	documents.ServerConfigs:   "the copy of a server configuration",
+	evidence.OtherRequest:     "a command of the capture script",
+}
+
 func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
 	lost := LostEvidence{
 		kind: failed.Kind, OutputLost: failed.OutputLost, Reason: failed.Reason,
@@ -342,6 +357,8 @@ func describeRequest(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 	case failed.Kind == evidence.StoreProbe:
 		return "the metadata request through " + failed.Through.String(),
 			actions.WithoutAddressVariable + "restatectl --single-address " + address + " metadata get --key nodes_config"
+	case failed.Kind != documents.SnapshotRepository:
+		return otherRequestNames[failed.Kind], ""
 	}
 	recapture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
 	if failed.Reason == evidence.DownloadFailed {

@@ -160,7 +160,7 @@ func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *Remova
 		Prohibitions: r.checked.Prohibitions.Against(ids...).Stated(),
 		Nodes:        nodes,
 		Undecided:    r.undecided,
-		Gaps:         analyze.ListGaps(r.capture.Snapshot),
+		Gaps:         diagnosis.ListGaps(r.status),
 	}
 	if r.needsLiveState {
 		report.requireLiveState()

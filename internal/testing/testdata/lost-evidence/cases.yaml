@@ -161,3 +161,37 @@
   json:
     nodes.0.steps.2.action: drain-worker
     nodes.0.steps.3.action: await-partitions-moved
+
+# The latest of 111 snapshots has lost its .sst file.
+- run: check damaged-snapshot-in-slow-bucket/complete.tar.gz
+  exit: [1]
+  json: {'captures.0.findings.#(rule=="snapshot-unusable").severity': error}
+
+# The same bucket was slow, so the script stopped the download before the metadata.json of that snapshot.
+- run: check damaged-snapshot-in-slow-bucket/timed-out.tar.gz
+  exit: [0]
+  says: ['The download of snapshot metadata failed: no answer within 30 seconds']
+  json: {'captures.0.unchecked.#(rule=="snapshot-unusable").reason': the metadata.json of a latest snapshot was not captured}
+
+# N1 lost its volume before any trim, so the plan ends in a drop of segments. The pod has no aws
+# command, and the guide to the drop relies on the report to say that.
+- run: check pod-without-aws-before-the-first-trim.tar.gz
+  exit: [1]
+  says: ["The listing of the snapshot repository failed: timeout: can't execute 'aws'", if-the-trim-is-stuck]
+  json: {'captures.0.gaps.#(kind=="snapshot_repository").cause': failed-request}
+
+# The same failure on a healthy cluster whose logs have lost their first segments.
+- run: check pod-without-aws-after-a-trim.tar.gz
+  exit: [3]
+  says: ['the listing of the snapshot repository failed']
+
+# aws was killed, and so printed no error.
+- run: check pod-without-aws-after-a-trim.tar.gz
+  edit: [{files: capture.json, replace: '"exit": 127, "error": "[^"]*"', with: '"exit": 137'}]
+  exit: [3]
+  says: ['the listing of the snapshot repository failed']
+
+# No log is trimmed, so an upgrade does not depend on the snapshots that could not be downloaded.
+- run: upgrade --to 1.8.1 damaged-snapshot-in-slow-bucket/timed-out.tar.gz
+  exit: [0]
+  says: ['The download of snapshot metadata failed']

@@ -236,3 +236,23 @@
 - run: check snapshots-of-one-partition-deleted.tar.gz
   exit: [1]
   says: [trim-gap]
+
+# The logs are trimmed, and the bucket is empty. The destination has no prefix, so aws exited with 0.
+# That entry was added to capture.json, in the form that the script writes with aws 1.45.11.
+- run: check emptied-bucket-without-prefix.tar.gz
+  exit: [1]
+  says: ['DATA AT RISK']
+- run: whatif --without N1 emptied-bucket-without-prefix.tar.gz
+  exit: [1]
+
+# The same, if aws also prints a warning.
+- run: check emptied-bucket-without-prefix.tar.gz
+  edit: [{files: capture.json, replace: '("command": "aws s3 ls [^"]*",)', with: '$1 "error": "PythonDeprecationWarning",'}]
+  exit: [1]
+  says: ['DATA AT RISK']
+
+# For an empty prefix, aws exits with 1.
+- run: check emptied-bucket-without-prefix.tar.gz
+  edit: [{files: capture.json, replace: '("command": "aws s3 ls [^"]*)",', with: '${1}orders/", "exit": 1,'}]
+  exit: [1]
+  says: ['DATA AT RISK']
