@@ -62,6 +62,9 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 					t.Errorf("check %s passed, want a failure", argument)
 				}
 			}
+			if code, _, stderr := runCLI(t, nil, "redact", "--output", filepath.Join(root, "shared.tar"), filepath.Join(root, "prod")); code != 0 {
+				t.Errorf("redact exited with %d, want 0:\n%s", code, stderr)
+			}
 			if code, stdout, stderr := runCLI(t, nil, "check", filepath.Join(root, "repo")+"/..."); code != 0 {
 				t.Errorf("the search exited with %d, want 0:\n%s%s", code, stdout, stderr)
 			}
