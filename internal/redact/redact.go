@@ -50,33 +50,50 @@ func New(original load.CaptureRef, producer string, keep ...string) (*Capture, e
 		return nil, err
 	}
 	redactor := &rewriter{pseudonymizer: newPseudonymizer()}
-	redactor.learnNames(capture, keep)
 	redacted := &Capture{Stores: stores, Originals: redactor.originals}
-	for _, file := range files {
-		if file.Name == noticeFile {
-			continue
-		}
-		rewritten, err := redactor.redactFile(file)
-		if redactor.work > maxWork {
-			err = errors.New("the capture is too large to redact; remove files that are not needed")
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%v: %w", text.Untrusted(file.Name), err)
-		}
-		if rewritten != nil {
-			redacted.Files = append(redacted.Files, *rewritten)
-		}
+	if redacted.Files, err = redactor.redactCapture(capture, files, keep); err != nil {
+		return nil, err
 	}
 	redacted.OmittedFields = redactor.omittedFields
-	redacted.HasSameSteps, err = redactor.verifySameReport(capture, redacted.Files)
+
+	// A report sorts by name, and may name only the first zone or service of several. So it is compared
+	// with the report on a second copy, which differs only in that its pseudonyms keep the order.
+	twin := &rewriter{pseudonymizer: redactor.inOrder()}
+	twinFiles, err := twin.redactCapture(capture, files, keep)
 	if err != nil {
 		return nil, err
+	}
+	if redacted.HasSameSteps, err = twin.verifySameReport(capture, twinFiles); err != nil {
+		return nil, fmt.Errorf("%w. To go on, redact only a part of the capture, such as nodes_config.json and "+
+			"bifrost_config.json from `restate-lint export`", err)
 	}
 	redacted.Files = append(redacted.Files, load.File{
 		Name:    noticeFile,
 		Content: []byte(producer + " replaced the names and texts in this capture.\n"),
 	})
 	slices.SortFunc(redacted.Files, func(a, b load.File) int { return cmp.Compare(a.Name, b.Name) })
+	return redacted, nil
+}
+
+// redactCapture redacts the files of capture.
+func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, keep []string) ([]load.File, error) {
+	r.learnNames(capture, keep)
+	var redacted []load.File
+	for _, file := range files {
+		if file.Name == noticeFile {
+			continue
+		}
+		rewritten, err := r.redactFile(file)
+		if r.work > maxWork {
+			err = errors.New("the capture is too large to redact; remove files that are not needed")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%v: %w", text.Untrusted(file.Name), err)
+		}
+		if rewritten != nil {
+			redacted = append(redacted, *rewritten)
+		}
+	}
 	return redacted, nil
 }
 

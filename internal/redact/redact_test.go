@@ -262,3 +262,95 @@ func TestNew_KeepsAddressOfOtherCluster(t *testing.T) {
 		t.Error("the copy lacks the address under other_clusters")
 	}
 }
+
+// New fails if the report changes. In each of these captures, the report rests on a detail that is
+// easy to lose.
+func TestNew_KeepsTheReport(t *testing.T) {
+	for detail, name := range map[string]string{
+		"data after the archive":         "capturing/appended.tar.gz",
+		"a store that was not copied":    "data-directories/wal-dir-not-copied.tar.gz",
+		"a failed download":              "repositories/archived-latest-json.tar.gz",
+		"a failed listing":               "capturing/listing-failed/capture.tar.gz",
+		"a complete listing":             "stuck-trims/listing-has-only-latest-json.tar.gz",
+		"the path of a marker":           "nodesets/disk-of-another-cluster/with-data-dir.tar.gz",
+		"the node of a marker":           "foreign-data/foreign-marker.tar.gz",
+		"the name of a stored document":  "disasters/provisioned-replacements.tar.zst",
+		"the version of the schema":      "external-stores/expired-schema.tar.gz",
+		"an unknown fatal error":         "settings/cluster-name-corrected.tar.gz",
+		"the error of a starting node":   "reports/node-starting.tar.gz",
+		"a status without peers":         "capturing/start-during-capture.tar.gz",
+		"the errors of an old release":   "lost-evidence/healthy-1.3/capture.tar.gz",
+		"the members of the store":       "nodesets/voter-without-role/capture.tar.gz",
+		"the size limit in a server log": "starts/size-limit/outage.tar.gz",
+	} {
+		t.Run(detail, func(t *testing.T) {
+			found, err := load.Loader{}.FindOne(testpath.Captures(name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := redact.New(found, "test"); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// The loss of any zone would cause an outage, and the report names only the first zone.
+func TestNew_DoesNotDependOnOrderOfPseudonyms(t *testing.T) {
+	found, err := load.Loader{}.FindOne("testdata/six-nodes-in-three-zones")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 20 {
+		if _, err := redact.New(found, "test"); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// What the original lacks must not get lost, or the copy would pass where the original does not.
+func TestNew_KeepsUnreadInputInEachCopy(t *testing.T) {
+	found, err := load.Loader{}.FindOne(testpath.Captures("data-directories/wal-dir-not-copied.tar.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for generation := range 2 {
+		redacted, err := redact.New(found, "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		archive, err := redact.MakeTar(redacted.Files)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found, err = (load.Loader{Stdin: bytes.NewReader(archive)}).FindOne("-"); err != nil {
+			t.Fatal(err)
+		}
+		copied, err := load.Read(found)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(copied.Mistakes()); got != 1 {
+			t.Errorf("copy %d has %d unreadable inputs, want 1", generation+1, got)
+		}
+	}
+}
+
+// Restate 1.8.1. All logs have lost records, and only the server log of N9 names that cause.
+func TestNew_KeepsCauseInServerLog(t *testing.T) {
+	found, err := load.Loader{}.FindOne("testdata/replicas-ahead-of-their-logs.tar.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	redacted, err := redact.New(found, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := concatFiles(redacted)
+	if want := "ahead of the log"; !strings.Contains(got, want) {
+		t.Errorf("the copy lacks %q", want)
+	}
+	if name := "restate-8"; strings.Contains(got, name) {
+		t.Errorf("the copy has the name %s, want a pseudonym", name)
+	}
+}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"errors"
+	"slices"
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/repository"
@@ -16,7 +17,8 @@ type File struct {
 	Content []byte
 }
 
-// StoreSummaryFile is the name of the File in which Extract describes the capture's stores.
+// StoreSummaryFile is the name of the File in which Extract describes the capture's stores, and
+// the input that it could not read.
 const StoreSummaryFile = "databases.json"
 
 // maxExtractedSize bounds the total size of the files that Extract returns, in bytes. The
@@ -33,7 +35,10 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
 func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 	var sources []*text.Source
-	parsed, err := readWithCache(capture, nil, func(source *text.Source) { sources = append(sources, source) })
+	var unread []documents.Gap
+	parsed, err := readWithCache(capture, nil,
+		func(source *text.Source) { sources = append(sources, source) },
+		func(gap documents.Gap) { unread = append(unread, gap) })
 	if err != nil {
 		return nil, 0, err
 	}
@@ -47,8 +52,11 @@ func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 		listing := repository.ListCopies(capture.FS, capture.Files)
 		result.files = append(result.files, File{"snapshots/copied-files.txt", listing})
 	}
-	if len(parsed.Stores) > 0 {
-		result.files = append(result.files, File{StoreSummaryFile, encodeStoreSummary(parsed.Stores)})
+	unread = slices.DeleteFunc(unread, func(gap documents.Gap) bool {
+		return gap.Cause == documents.Skipped && !gap.MayBeCapture // which does not affect the result
+	})
+	if len(parsed.Stores)+len(unread) > 0 {
+		result.files = append(result.files, File{StoreSummaryFile, encodeStoreSummary(parsed.Stores, unread)})
 	}
 	for _, document := range parsed.Documents {
 		switch {

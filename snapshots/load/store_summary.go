@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"
 )
@@ -13,6 +15,25 @@ import (
 type storeSummary struct {
 	SchemaVersion int
 	Databases     []*stores.Store
+	// Unread keeps the extracted files from passing a check that the capture fails.
+	Unread []unreadInput `json:",omitempty"`
+}
+
+// An unreadInput is the gap of an archive, a store or a file that Extract could not copy.
+type unreadInput struct {
+	Source                text.Untrusted
+	Cause                 documents.GapCause
+	Damaged, MayBeCapture bool
+}
+
+func (u unreadInput) gap() documents.Gap {
+	gap := documents.GapForFile(string(u.Source), "could not be read in the original of this redacted capture").WithHint()
+	gap.Cause, gap.Damaged, gap.MayBeCapture = u.Cause, u.Damaged, u.MayBeCapture
+	return gap
+}
+
+func (u unreadInput) isValid() bool {
+	return u.Cause == "" || u.Cause == documents.Skipped || u.Cause.PreventsReading()
 }
 
 // storeSummaryPrefix is the text with which every encoded storeSummary begins.
@@ -26,11 +47,14 @@ func isStoreSummary(head []byte) bool {
 	return bytes.HasPrefix(head, []byte(storeSummaryPrefix)) || bytes.HasPrefix(head, []byte(outdatedSummaryPrefix))
 }
 
-// encodeStoreSummary returns the storeSummary of the given databases as JSON. It omits
+// encodeStoreSummary returns the storeSummary of the given databases and gaps as JSON. It omits
 // Store.History, which holds the superseded values. Of each other value, it keeps only the first
 // byte of the payload, which identifies the codec.
-func encodeStoreSummary(databases []*stores.Store) []byte {
-	summary := storeSummary{SchemaVersion: 2}
+func encodeStoreSummary(databases []*stores.Store, unread []documents.Gap) []byte {
+	summary := storeSummary{SchemaVersion: 2, Databases: []*stores.Store{}}
+	for _, gap := range unread {
+		summary.Unread = append(summary.Unread, unreadInput{gap.Source, gap.Cause, gap.Damaged, gap.MayBeCapture})
+	}
 	for _, store := range databases {
 		stripped := *store
 		stripped.Values = truncatePayloads(store.Values)
@@ -53,29 +77,24 @@ func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
 	return truncated
 }
 
-// parseStoreSummary returns the stores that source describes, or nil if source is not a valid store
-// summary.
-func parseStoreSummary(source *text.Source) []*stores.Store {
+// parseStoreSummary decodes source, and reports whether it is a valid store summary. If not, the
+// summary is empty.
+func parseStoreSummary(source *text.Source) (summary storeSummary, ok bool) {
 	if source.Size > maxStoreSummarySize {
-		return nil
+		return summary, false
 	}
 	content := source.Head(maxStoreSummarySize)
 	if !bytes.HasPrefix(content, []byte(storeSummaryPrefix)) {
-		return nil
+		return summary, false
 	}
-	var summary storeSummary
-	if err := json.Unmarshal(content, &summary); err != nil {
-		return nil
+	isValidStore := func(store *stores.Store) bool {
+		return store != nil && (store.Raft == nil || store.Raft.HasValidMemberIndexes())
 	}
-	for _, store := range summary.Databases {
-		if store == nil {
-			return nil
-		}
-		if store.Raft != nil && !store.Raft.HasValidMemberIndexes() {
-			return nil
-		}
+	if json.Unmarshal(content, &summary) != nil || !lists.All(summary.Databases, isValidStore) ||
+		!lists.All(summary.Unread, unreadInput.isValid) {
+		return storeSummary{}, false
 	}
-	return summary.Databases
+	return summary, true
 }
 
 // maxStoreSummarySize is the largest store summary that is parsed, in bytes.

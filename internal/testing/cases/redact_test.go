@@ -1,0 +1,35 @@
+package cases_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testfile"
+)
+
+// A damaged export is a common reason to ask for help. Only a cut inside a value may be refused,
+// because the copy cannot keep a part of a name.
+func TestRedact_AcceptsDamagedExports(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	export, names := exportsWithAbsentMember[0].dir, []string{"nodes_config.json", "bifrost_config.json"}
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir, output := t.TempDir(), filepath.Join(t.TempDir(), "shared.tar")
+			for _, file := range names {
+				mustWrite(t, filepath.Join(dir, file), testfile.Read(t, filepath.Join(export, file)))
+			}
+			for damage, content := range damagedCopies(t, name, testfile.Read(t, filepath.Join(export, name))) {
+				mustWrite(t, filepath.Join(dir, name), content)
+				got := run("redact", "-o", output, dir)
+				saysHowToGoOn := strings.Contains(strings.Join(strings.Fields(got.text), " "), "To go on")
+				if isExcused := strings.HasPrefix(damage, "cut ") && saysHowToGoOn; got.exit != 0 && !isExcused {
+					t.Errorf("%s: redact exits with %d, want 0:\n%s", damage, got.exit, got.text)
+				}
+			}
+		})
+	}
+}
