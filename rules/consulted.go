@@ -22,6 +22,7 @@ var consulted = []struct {
 	{documents.EpochMetadata, []string{"trim-gap"}},
 	{documents.SchemaRegistry, []string{"metadata-store-unusable"}},
 	{documents.LiveNodes, []string{"no-snapshot-interval", "node-id-reused", "role-state-mismatch", "version-skew"}},
+	{documents.LiveLogs, []string{"nodeset-removed-node", "nodeset-unknown-node", "single-point-of-failure"}},
 	{documents.LiveProcessors, []string{"log-not-trimmed", "metadata-store-unusable"}},
 	{documents.LiveLoglets, []string{
 		"absent-node-referenced", "node-dead", "replica-not-ready", "trimmed-without-snapshot",
@@ -33,7 +34,7 @@ var consulted = []struct {
 	}},
 	{documents.ProgressSample, []string{"partition-not-working"}},
 	{evidence.StatusRequest, []string{"replica-not-ready", "trim-gap"}},
-	{evidence.MetadataServersRequest, []string{"role-state-mismatch"}},
+	{evidence.MetadataServersRequest, []string{"node-metadata-standby", "node-unreachable", "role-state-mismatch"}},
 	{evidence.LivenessProbe, []string{"log-trim-blocked", "replica-not-ready"}},
 	{evidence.LinkProbe, []string{"node-dead", "node-unreachable"}},
 	{evidence.SegmentProbe, []string{"log-records-lost", "log-server-data-loss", "segment-under-replicated"}},
