@@ -37,13 +37,19 @@ func (t *Tally) WithConfigFailure() *Tally {
 	return &failed
 }
 
+// ConfigMistake is the clause for a run that has a ConfigError.
+const ConfigMistake = "the configuration has a mistake"
+
 // AddJobHeadline adds the first line of a report that is posted as the summary of a CI job. The
 // line says whether the job passes, followed by the given description of the result. passes is true
 // if all captures pass. If there are configErrors, the job fails nevertheless, and they are listed.
+// ConfigMistake then replaces a description that does not end with it.
 func AddJobHeadline(p *page.Page, passes bool, description string, configErrors []ConfigError) {
 	result := "failed"
 	if len(configErrors) > 0 {
-		description = "the configuration has a mistake"
+		if !strings.HasSuffix(description, ConfigMistake) {
+			description = ConfigMistake
+		}
 	} else if passes {
 		result = "passed"
 	}

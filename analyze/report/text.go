@@ -154,6 +154,23 @@ func AddMeanwhile(p *page.Page, sentences string) {
 	}
 }
 
+// AddRepair adds the summary of a plan, aligned with the line of AddMeanwhile.
+func AddRepair(p *page.Page, summary string) {
+	p.AddLabelled(0, page.Bold.Span("Repair:"), summary).LabelWidth = len(MeanwhileLabel)
+}
+
+// AddRepairParagraph adds a blank line, the summary of a plan and the prohibitions. It leaves out
+// what is empty.
+func AddRepairParagraph(p *page.Page, summary, prohibitions string) {
+	if summary == "" {
+		AddMeanwhileParagraph(p, prohibitions)
+		return
+	}
+	p.AddBlankLine()
+	AddRepair(p, summary)
+	AddMeanwhile(p, prohibitions)
+}
+
 // AddMeanwhileParagraph is like AddMeanwhile, with a blank line before the sentences.
 func AddMeanwhileParagraph(p *page.Page, sentences string) {
 	if sentences != "" {

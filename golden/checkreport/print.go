@@ -14,6 +14,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -26,9 +27,15 @@ func (r *Report) AddTo(p *page.Page) {
 		report.AddJobHeadline(p, r.Passes(), r.headline(), r.ConfigErrors)
 	}
 	AddEntries(p, entries)
+	r.AddRemarks(p)
+	r.AddNext(p)
+}
+
+// AddRemarks adds a section with the notices about the configuration, such as an expired
+// suppression, if there are any.
+func (r *Report) AddRemarks(p *page.Page) {
 	remarks := lists.Map(r.Remarks, func(n analyze.ConfigNotice) string { return escape.Sanitize(n.String()) })
 	p.AddListSection("Configuration notices", p.TruncateList(remarks, report.MaxGapsShown))
-	r.AddNext(p)
 }
 
 // maxHeadingBytes limits the title in a heading. A longer title becomes a paragraph.
@@ -94,6 +101,8 @@ func (e *Entry) Title() string {
 		return e.Summary() + "; not checked: the input has " + e.Mistakes().FormatCount()
 	case len(e.Mistakes()) > 0:
 		return "not checked: the input has " + e.Mistakes().FormatCount()
+	case e.ReadErrAt.File != "":
+		return "not checked: the golden file cannot be read: " + escape.Sanitize(e.ReadErr.Error())
 	case o.State == outcome.NotChecked:
 		return escape.Sanitize(o.String())
 	case e.IsRepeat():
@@ -118,6 +127,7 @@ func (e *Entry) AddDetails(p *page.Page) {
 		p.AddItem(2, 0, "", line)
 	}
 	e.AddUncomparedErrors(p)
+	e.AddNewerRelease(p)
 	if d := e.Changes(); d != nil {
 		changes := *d.Difference
 		changes.Prohibition = ""
@@ -126,12 +136,31 @@ func (e *Entry) AddDetails(p *page.Page) {
 	e.AddToleratedErrors(p, wording.If(e.State != golden.Matching, "Accepted or suppressed errors"))
 }
 
-// AddToleratedErrors lists those of e.ToleratedErrors that are not among the Changes, under the
-// given heading unless that is empty.
+// AddNewerRelease adds that the capture needs a newer restate-lint, if that may be why it was not
+// checked.
+func (e *Entry) AddNewerRelease(p *page.Page) {
+	if e.NeedsNewerLinter() {
+		p.AddLine(report.NewerReleaseNotice(e.NewerRelease), " Check this capture with a newer restate-lint.")
+	}
+}
+
+// NeedsNewerLinter reports whether the capture is from an unknown release, and has a value that is
+// not understood.
+func (e *Entry) NeedsNewerLinter() bool { return !e.NewerRelease.IsZero() && e.HasUnknownValue() }
+
+// HasUnknownValue reports whether the capture was not checked because of a value that a newer
+// Restate release may have written.
+func (e *Entry) HasUnknownValue() bool {
+	return e.Unchecked.Outcome().Cause == outcome.NotUnderstood ||
+		slices.ContainsFunc(e.Mistakes(), documents.Gap.IsUnknownValue)
+}
+
+// AddToleratedErrors lists e.ToleratedErrors, except for the suppressed errors that the Changes show
+// already, under the given heading unless that is empty.
 func (e *Entry) AddToleratedErrors(p *page.Page, heading string) {
 	unchanged := lists.Filter(e.ToleratedErrors, func(t golden.ToleratedError) bool {
-		isSame := func(c statediff.FindingChange) bool { return c.Fingerprint == t.Fingerprint }
-		return e.Changes() == nil || !slices.ContainsFunc(e.Changes().Findings, isSame)
+		isSame := func(c statediff.FindingChange) bool { return c.Fingerprint == t.Fingerprint && !c.IsGone() }
+		return !t.IsSuppressed || e.Changes() == nil || !slices.ContainsFunc(e.Changes().Findings, isSame)
 	})
 	if len(unchanged) > 0 && heading != "" {
 		p.AddSection(heading)

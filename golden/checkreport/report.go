@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/golden"
@@ -98,9 +97,8 @@ func (r *Report) Failures() []*Entry {
 	failures := lists.Filter(slices.Concat(r.Captures, r.Vanished), func(e *Entry) bool {
 		return e.State != golden.Matching && !(e.State == vanished && e.MayHaveMoved)
 	})
-	byUrgency := lists.GroupBy(failures, (*Entry).urgency)
-	slices.SortFunc(byUrgency, func(a, b []*Entry) int { return a[0].urgency() - b[0].urgency() })
-	return slices.Concat(byUrgency...)
+	first, repeats := lists.Split(failures, func(e *Entry) bool { return !e.IsRepeat() })
+	return append(slices.Concat(byUrgency(first)...), repeats...)
 }
 
 // Tolerated returns the matching entries that have an error or a prohibition. Reports show them,
@@ -112,21 +110,29 @@ func (r *Report) Tolerated() []*Entry {
 	})
 }
 
+// WithholdNames removes the names and addresses from all entries; see
+// golden.Comparison.WithholdNames.
+func (r *Report) WithholdNames() {
+	for _, e := range r.Captures {
+		e.WithholdNames()
+		e.Further = e.Further.WithoutNames()
+	}
+}
+
 // Passes reports whether the run passes.
 func (r *Report) Passes() bool {
 	return len(r.ConfigErrors)+len(r.Vanished) == 0 && r.Counts()[golden.Matching] == len(r.Captures)
 }
 
-// states lists the states of entries, with the label in a count and the clause in a headline.
+// states lists the states of captures, with their labels in a count.
 var states = []struct {
-	state                   golden.ComparisonState
-	label, singular, plural string
+	state golden.ComparisonState
+	label string
 }{
-	{state: golden.Matching, label: "matching"},
-	{golden.Different, "different", "differs from its golden file", "differ from their golden files"},
-	{golden.Missing, "without a golden file", "has no golden file", "have no golden file"},
-	{golden.Unreadable, "not compared", "could not be compared", "could not be compared"},
-	{vanished, "", "no longer exists", "no longer exist"},
+	{golden.Matching, "matching"},
+	{golden.Different, "different"},
+	{golden.Missing, "without a golden file"},
+	{golden.Unreadable, "not compared"},
 }
 
 // Counts returns the number of captures in each state, including the states that no capture has.
@@ -168,20 +174,7 @@ func (r *Report) Summary() string {
 		wording.If(accepted > 0, wording.CountWithVerb(accepted, "accepted error", "remains", "remain")),
 		wording.If(len(r.Vanished) > 0,
 			wording.CountWithVerb(len(r.Vanished), "golden file", "has no capture", "have no capture")),
-		wording.If(len(r.ConfigErrors) > 0, "the configuration has a mistake"))
-}
-
-// headline returns why the captures fail, such as "captures/prod differs from its golden file", or
-// the Summary if they pass.
-func (r *Report) headline() (clauses string) {
-	failures := r.Failures()
-	for _, s := range states {
-		if same := lists.Filter(failures, func(e *Entry) bool { return e.State == s.state }); len(same) > 0 {
-			clauses = wording.JoinNonEmpty("; ", clauses,
-				nameOrCount(same)+" "+wording.Plural(len(same), s.singular, s.plural))
-		}
-	}
-	return cmp.Or(clauses, r.Summary())
+		wording.If(len(r.ConfigErrors) > 0, report.ConfigMistake))
 }
 
 // maxNamesInHeading is the number of captures that a heading names. It counts a larger number.
@@ -239,17 +232,3 @@ func (e *Entry) Changes() *golden.Difference {
 // IsRepeat reports whether the capture differs from its golden file only in what an earlier entry
 // of its dated series shows.
 func (e *Entry) IsRepeat() bool { return e.Further != nil && e.Changes() == nil && e.Unchecked == nil }
-
-// urgency ranks an entry that fails, with 0 for the worst. The order is that in
-// which the check command lists captures.
-func (e *Entry) urgency() int {
-	d, problems := e.Changes(), e.NewProblems()
-	return slices.Index([]bool{
-		d != nil && d.IsOutage(),
-		d != nil && d.IsDiscontinuous() || len(problems) > 0 && problems[0].Severity == lint.Error,
-		!e.Outcome().IsComplete(),
-		len(problems) > 0,
-		!e.IsRepeat(),
-		true,
-	}, true)
-}

@@ -16,6 +16,7 @@ import (
 	"restate-lint/golden/checkreport"
 	"restate-lint/golden/lookup"
 	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
 )
 
 const ban = "Keep all disks."
@@ -35,6 +36,19 @@ func withNewFinding(name string, severity lint.Severity) *golden.Comparison {
 	c := matching(name)
 	finding := &lint.Finding{Rule: "r", Fingerprint: "r@cluster", Severity: severity, Title: "Something is wrong"}
 	c.State, c.Findings = golden.Different, []statediff.FindingChange{{Kind: statediff.FindingNew, Record: statediff.RecordOf(finding)}}
+	return c
+}
+
+func withHealth(name, fact, value string) *golden.Comparison {
+	c, change := matching(name), &statediff.FactChange{After: analyze.FactValue{Text: value}}
+	c.State = golden.Different
+	c.Events = []statediff.Event{{Kind: analyze.HealthEntity, Fact: fact, Entities: []*statediff.FactChange{change}}}
+	return c
+}
+
+func withRewind(name string, isDeletion bool) *golden.Comparison {
+	c := withNewFinding(name, lint.Error)
+	c.Rewind = statediff.Rewind{Logs: []cluster.LogID{0}, IsDeletion: isDeletion}
 	return c
 }
 
@@ -84,6 +98,21 @@ func TestReport_Headline_Decisions(t *testing.T) {
 		"a capture is unreadable":    {newReport(matching("a"), unreadable("b")), "failed: b could not be compared"},
 		"the configuration is wrong": {misconfigured, "failed: the configuration has a mistake"},
 		"a capture has vanished":     {checkreport.New(nil, lookup.Orphans{Names: []string{"a"}}, nil), "failed: a no longer exists"},
+		"a warning is new":           {newReport(withNewFinding("a", lint.Warning)), "failed: a has a new warning"},
+		"an error is new beside a note": {
+			newReport(withNewFinding("a", lint.Note), withNewFinding("b", lint.Error)),
+			"failed: b has a new error; a differs from its golden file",
+		},
+		"three errors are new": {
+			newReport(withNewFinding("a", lint.Error), withNewFinding("b", lint.Error), withNewFinding("c", lint.Error)),
+			"failed: a and 2 more captures have new errors",
+		},
+		"the cluster is down":         {newReport(withHealth("a", statediff.ServiceFact, "outage")), "failed: a has an outage"},
+		"records are lost":            {newReport(withHealth("a", statediff.DataFact, "lost")), "failed: a has lost data"},
+		"a suppressed error is risky": {newReport(withHealth("a", statediff.DataFact, "at-risk")), "failed: a has data at risk"},
+		"a node is down":              {newReport(withHealth("a", statediff.ServiceFact, "degraded")), "failed: a is less healthy"},
+		"the cluster was restored":    {newReport(withRewind("a", false)), "failed: a went back to an earlier state"},
+		"a segment was deleted":       {newReport(withRewind("a", true)), "failed: a has lost logs or segments"},
 		"three captures are unreadable": {
 			newReport(unreadable("a"), unreadable("b"), unreadable("c")), "failed: 3 captures could not be compared",
 		},

@@ -82,8 +82,12 @@ func (l *Linter) CompareWithGolden(
 		Reconfigure: cfg.Suppressor.Apply,
 		IsRebuilt:   cfg.IsRebuilt(name),
 		Prohibition: result.Verdict.Forbidden(),
+		Repair:      result.RepairSummary,
 	})
 	if c.Unchecked != nil {
+		if release := result.Capture.NewerRelease(); release.IsNewerThanKnown() {
+			c.NewerRelease = release
+		}
 		c.RepeatsMistake = make(map[string]bool)
 		for f := range result.Unsuppressed {
 			c.RepeatsMistake[f.Fingerprint] = result.RepeatsMistake(f)
@@ -93,7 +97,7 @@ func (l *Linter) CompareWithGolden(
 		return c, err
 	}
 	c.UncomparedErrors = lists.Filter(result.Problems, func(p *analyze.Problem) bool {
-		isAccepted := func(t golden.ToleratedError) bool { return t.Fingerprint == p.Causes[0].Fingerprint }
+		isAccepted := func(t golden.ToleratedError) bool { return t.Fingerprint == p.Causes[0].Fingerprint && !t.IsPartial }
 		return p.Severity == lint.Error && !lists.All(p.Causes, result.RepeatsMistake) &&
 			!slices.ContainsFunc(c.ToleratedErrors, isAccepted)
 	})

@@ -11,6 +11,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // CheckNoStoreAbove detects that a command was run too deep in a repository. It returns an error if
@@ -37,7 +38,40 @@ func CheckNoStoreAbove() error {
 	return nil
 }
 
-func quote(file string) text.Untrusted { return text.Untrusted(load.QuoteArg(file)) }
+// findStoreBelow returns a remedy if a capture in lost has a golden file in a default store between
+// the root and the capture, as package goldentest writes one. Otherwise it returns nil.
+func (s *Search) findStoreBelow(lost []*golden.Comparison) *Remedy {
+	if s.Store.Dir != golden.DefaultDir || s.Root != "" { // the user has chosen the store
+		return nil
+	}
+	stores := make(map[string]golden.Store)
+	for _, c := range lost {
+		for _, dir := range withParents(path.Dir(c.Capture)) {
+			store, isListed := stores[dir]
+			if !isListed {
+				store.Dir = path.Join(s.root, dir, golden.DefaultDir)
+				if info, err := os.Stat(store.Dir); err != nil || !info.IsDir() || store.Dir == placeOf(s.Store.Dir) {
+					store.Dir = ""
+				}
+				store = store.WithCachedBaselines()
+				stores[dir] = store
+			}
+			if store.Dir == "" {
+				continue
+			}
+			name := relative(dir, c.Capture)
+			if _, err := os.Lstat(store.Path(store.BaselineName(name))); err == nil {
+				problem := fmt.Sprintf("the golden file of %v is in %s.", text.Untrusted(c.Capture), display(store.Dir))
+				return &Remedy{Problem: problem, Captures: []string{c.Capture}, Text: fmt.Sprintf(
+					"%s\nRun `cd %s` and repeat the command, with paths from there.", problem, display(path.Dir(store.Dir)))}
+			}
+		}
+	}
+	return nil
+}
+
+// quote formats a path for a message, so that it can be pasted into a shell.
+func quote(file string) string { return escape.Sanitize(load.QuoteArg(file)) }
 
 func isCheckout(dir string) bool {
 	_, err := os.Lstat(path.Join(dir, ".git")) // in a worktree or a submodule, .git is a file

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/text"
 )
 
 // An argument is a path from which chooseRoot derives the root, the directory that capture names
@@ -123,6 +122,6 @@ func placeOf(typed string) string {
 
 // display formats an absolute path for a message. The result is quoted for a shell, and is relative
 // to the working directory if the path lies in that directory.
-func display(place string) text.Untrusted {
-	return text.Untrusted(load.QuoteArg(cmp.Or(relative(placeOf("."), place), place)))
+func display(place string) string {
+	return quote(cmp.Or(relative(placeOf("."), place), place))
 }

@@ -74,9 +74,9 @@ func (n *newProblems) add(c *golden.Comparison) {
 			entry.severity, entry.text = problem.Severity, n.render(problem, c.Dir)
 		}
 	}
-	if c.Prohibition != "" && len(n.entries) > 0 { // this entry has no severity, so it sorts last
-		meanwhile := page.Answer{BuildPage: func(p *page.Page) { report.AddMeanwhileParagraph(p, c.Prohibition) }}
-		n.record(c.Capture, c.Prohibition, "").text = n.style.Render(meanwhile)
+	if c.Repair+c.Prohibition != "" && len(n.entries) > 0 { // this entry has no severity, so it sorts last
+		meanwhile := page.Answer{BuildPage: func(p *page.Page) { report.AddRepairParagraph(p, c.Repair, c.Prohibition) }}
+		n.record(c.Capture, c.Repair+c.Prohibition, "").text = n.style.Render(meanwhile)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // locate resolves a path argument to the location of a directory or a file. An archive counts as a
@@ -92,7 +93,7 @@ func addressError(arg string) error {
 	return &PathError{
 		Err: errors.New("restate-lint reads files, and does not connect to a cluster"),
 		Hint: "take a capture with `restate-lint capture --address " +
-			wording.ShellQuote(text.Untrusted(NodeURL(arg)).String()) + " | sh > NEW-CAPTURE`",
+			escape.Sanitize(wording.ShellQuote(NodeURL(arg))) + " | sh > NEW-CAPTURE`",
 	}
 }
 

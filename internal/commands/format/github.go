@@ -207,16 +207,20 @@ func addVerdict(worst *githubLine, state, forbidden string) {
 	worst.message = append(worst.message, lists.Without([]string{state, meanwhile}, []string{""})...)
 }
 
+// fileAnnotation returns an error at a position in a file that belongs to no capture.
+func fileAnnotation(at text.Position, title, message string) githubLine {
+	if !filepath.IsLocal(string(at.File)) {
+		at = text.Position{}
+	}
+	return newAnnotation(&diagnosis.Result{Result: analyze.Result{Name: at.File}}, lint.Error, at, title, message)
+}
+
 // formatAnnotations returns the workflow commands for the errors in configuration files, followed
 // by the given lines, the worst first.
 func formatAnnotations(configErrors []report.ConfigError, lines []githubLine) string {
 	var out strings.Builder
 	for _, e := range configErrors {
-		if !filepath.IsLocal(string(e.Pos.File)) {
-			e.Pos = text.Position{}
-		}
-		file := &diagnosis.Result{Result: analyze.Result{Name: e.Pos.File}}
-		out.WriteString(newAnnotation(file, lint.Error, e.Pos, "configuration", e.Message).String())
+		out.WriteString(fileAnnotation(e.Pos, "configuration", e.Message).String())
 	}
 	slices.SortStableFunc(lines, worstAnnotationFirst)
 	for _, line := range lines {

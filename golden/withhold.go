@@ -1,0 +1,89 @@
+package golden
+
+import (
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+)
+
+// This file prepares a comparison for a report that must not show any text of the capture. That is
+// the case if a redaction matches nothing: it may be mistyped, and then nothing tells which text it
+// should have hidden. Only what is known to consist of ids and fixed words is copied.
+
+// WithholdNames removes all names, addresses and settings from c. Its state stays the same. The
+// result must not be accepted.
+func (c *Comparison) WithholdNames() {
+	c.Difference = c.WithoutNames()
+	c.ToleratedErrors = lists.Map(c.ToleratedErrors, func(t ToleratedError) ToleratedError {
+		t.Fingerprint, t.Title = anonymous(t.Fingerprint, t.Title)
+		return t
+	})
+	c.UncomparedErrors = lists.Map(c.UncomparedErrors, func(p *analyze.Problem) *analyze.Problem {
+		f := anonymousFinding(statediff.RecordOf(p.Causes[0]))
+		return &analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: p.Severity, Outage: p.Outage}
+	})
+}
+
+// WithoutNames returns a copy of d, which may be nil, as Comparison.WithholdNames leaves it.
+func (d *Difference) WithoutNames() *Difference {
+	if d == nil {
+		return nil
+	}
+	kept := &statediff.Difference{
+		LogsVanished: d.LogsVanished, ReplacedNodes: d.ReplacedNodes, Rewind: d.Rewind, Events: []statediff.Event{},
+		NoLongerCaptured: []string{}, Prohibition: d.Prohibition, Repair: d.Repair, Dir: d.Dir,
+	}
+	if kept.OlderDocuments = d.OlderDocuments; d.IsOtherCluster() {
+		kept.IdentityWarning = "The capture is of another cluster than its golden file."
+	}
+	for _, e := range d.Events {
+		if isMembership := e.Kind == analyze.NodeEntity && e.Fact == ""; isMembership || e.IsAboutHealth() {
+			e.Entities = lists.Map(e.Entities, func(c *statediff.FactChange) *statediff.FactChange {
+				return &statediff.FactChange{Entity: c.Entity, ID: c.ID, Before: c.Before, After: c.After}
+			})
+			kept.Events = append(kept.Events, e)
+		}
+	}
+	for _, c := range d.Findings {
+		f := anonymousFinding(c.Record)
+		if c.Finding != nil {
+			c.Finding = f
+		}
+		c.Fingerprint, c.Subject, c.NodeName = f.Fingerprint, f.Subject, ""
+		kept.Findings = append(kept.Findings, c)
+	}
+	withheld := &Difference{Difference: kept, IsNewReport: d.IsNewReport, Outdated: d.Outdated, filteredOut: d.filteredOut}
+	if d.HasChanges() {
+		withheld.withheldSummary = d.Summary()
+	}
+	return withheld
+}
+
+func anonymousFinding(r statediff.Record) *lint.Finding {
+	f := &lint.Finding{Rule: r.Rule, Severity: r.Severity, Affected: r.Affected}
+	f.Subject = lint.Subject{Node: r.Subject.Node, Log: r.Subject.Log, Partition: r.Subject.Partition}
+	f.Fingerprint, f.Title = anonymous(r.Fingerprint, r.Title())
+	if r.Finding != nil {
+		f.Pos = r.Finding.Pos
+	}
+	if r.Suppressed {
+		f.Suppressed = new(lint.Suppression)
+	}
+	return f
+}
+
+// anonymous returns a fingerprint and a title that have ids, but no other text of the capture.
+func anonymous(fingerprint, title string) (anonymousFingerprint, anonymousTitle string) {
+	rule, entity, _ := strings.Cut(fingerprint, "@")
+	node := parseOutermostEntity(entity).Node
+	if node == nil {
+		return rule + "@cluster", "details withheld"
+	}
+	if !lint.IsAbsentMemberRule(rule) {
+		title = node.String() + ": details withheld"
+	}
+	return rule + "@node/" + node.String(), title
+}
