@@ -61,6 +61,9 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 			continue
 		}
 		orphans.Names = append(orphans.Names, name)
+		if isCandidate {
+			continue
+		}
 		// Any capture of the same cluster may be this file's capture under a new name, even if it has a
 		// golden file of its own. It may have been accepted under the new name without a comparison.
 		heirs, err := s.capturesOfSameCluster(name, compared, redactions)
@@ -68,7 +71,7 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 		place := path.Join(s.root, name)
 		skippedAbove := lists.Filter(s.skipped, func(dir string) bool { return contains(dir, place) })
 		switch {
-		case isCandidate, slices.ContainsFunc(heirs, hasRemedy):
+		case slices.ContainsFunc(heirs, hasRemedy):
 		case err != nil:
 			orphans.unreadable = append(orphans.unreadable, err)
 			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is never pruned: it may be a baseline, "+
