@@ -18,11 +18,16 @@ type Layout struct {
 	// log's id.
 	Partitions []PartitionPlacement `json:"partitions"`
 	// Failures has a forecast for each responsive node, each zone and region, and each pair of
-	// nodes that causes a larger outage than the two single failures. Forecasts exclude what is
-	// already unavailable. The list is nil for very large clusters.
+	// nodes that causes a larger outage, or gets another answer, than the two single failures.
+	// Forecasts exclude what is already unavailable. The list is nil for very large clusters.
 	Failures []Forecast `json:"failures,omitzero"`
 	// Restarts has, for each unresponsive node, what becomes available again if the node restarts.
+	// It omits the nodes that must not or cannot start, and those whose disks count as lost.
 	Restarts []Forecast `json:"restarts,omitzero"`
+	// Stops has the answer of Result.MayStop for each registered node, whether it is up or down.
+	Stops map[cluster.NodeID]StopAnswer `json:"-"`
+	// LacksLiveState is true if the capture does not show which nodes and partitions work.
+	LacksLiveState bool `json:"-"`
 	// Incomplete is true if the cluster is so large that some or all forecasts were omitted.
 	Incomplete bool `json:"incomplete,omitempty"`
 }
@@ -45,7 +50,23 @@ type Forecast struct {
 	// Domain names the failure domain, such as "zone:eu.a" or "region:eu", if a whole one fails.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
+	// Loss of a failure is Uncertain unless the capture shows that everything else stays available.
 	sim.Loss
+	// Paused is the result of Result.PausedWithout for a failure.
+	Paused []cluster.PartitionID `json:"paused,omitempty"`
+	// Stop is the answer of Result.MayStop for the nodes of a failure.
+	Stop StopAnswer `json:"stop,omitzero"`
+}
+
+// A StopAnswer is the part of a health.Decision that a Layout keeps.
+type StopAnswer struct {
+	Answer   health.Answer
+	Obstacle health.Obstacle
+}
+
+// MarshalText returns a key such as "no/data-at-risk".
+func (a StopAnswer) MarshalText() ([]byte, error) {
+	return []byte(string(a.Answer) + "/" + string(a.Obstacle)), nil
 }
 
 // A NodeDescription combines a node's entry in the nodes configuration with its use by logs. For a

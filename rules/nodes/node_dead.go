@@ -137,6 +137,9 @@ func livenessPos(pass *diagnosis.Pass, node *snapshots.Node) text.Position {
 func nodeLossImpact(pass *diagnosis.Pass) string {
 	switch pass.Health.Service {
 	case health.Outage:
+		if partitions := pass.Health.Partitions; partitions.Total > 0 && len(partitions.Unavailable) == partitions.Total {
+			return "All partitions are unavailable."
+		}
 		return "Part of the cluster is unavailable."
 	case health.ServiceUnknown:
 		return "The capture does not show whether the rest of the cluster is available."

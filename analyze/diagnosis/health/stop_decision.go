@@ -117,6 +117,13 @@ func (st *Status) LossWithout(budget *sim.Budget, ids ...cluster.NodeID) sim.Los
 	return st.simulator.LossWithout(budget, ids...)
 }
 
+// LeavesServiceUnknown reports whether the capture fails to show what stays available without the
+// given nodes. loss is the result of LossWithout for them.
+func (st *Status) LeavesServiceUnknown(budget *sim.Budget, loss sim.Loss, ids ...cluster.NodeID) bool {
+	return st.Service == ServiceUnknown || loss.LeavesUnknown() || st.LacksEvidence(ClaimFaultTolerant) ||
+		len(st.AddressSharers) > 0 || st.Has(NodesChangePending) || len(st.DeadNodesNeededWithout(budget, ids...)) > 0
+}
+
 // Decide returns whether some nodes may be stopped, and the obstacle if they may not. loss is the
 // result of LossWithout for these nodes, and context holds the other facts about them. The answer
 // comes from the first row of stopCriteria that applies, and is Yes if none does.

@@ -20,7 +20,9 @@ type htmlMap struct {
 	Metadata       health.State
 	FailureDomains []htmlDomain
 	Summary        string
-	Unresponsive   []cluster.NodeID
+	// Warnings say which nodes the gate for restarts does not let stop. No selection hides them.
+	Warnings     []stopWarning
+	Unresponsive []cluster.NodeID
 	// HasManyPartitions is set if a table with a column for each partition would be too wide.
 	HasManyPartitions bool
 }
@@ -41,6 +43,8 @@ type htmlNode struct {
 	Impact      string // what becomes unavailable if the node fails
 	IsCritical  bool
 	ShortImpact string // State, or the number of affected partitions, for the compact map
+	// Warning is nil if the node may stop, or is not registered.
+	Warning *stopWarning
 	// NeededBy holds the logs with a segment that still needs the node, if the node is absent.
 	NeededBy map[cluster.LogID]bool
 }
@@ -63,8 +67,9 @@ func logsByAbsentMember(result *diagnosis.Result) map[cluster.NodeID]map[cluster
 	return logs
 }
 
-// ScriptData returns the layout for page.js, with node names and addresses in their printable form.
-func (m *htmlMap) ScriptData() *diagnosis.Layout {
+// ScriptData returns the layout for page.js, with node names and addresses in their printable form,
+// and the warning for each answer in its forecasts.
+func (m *htmlMap) ScriptData() any {
 	layout := *m.Layout
 	layout.Nodes = slices.Clone(layout.Nodes)
 	for i := range layout.Nodes {
@@ -72,7 +77,11 @@ func (m *htmlMap) ScriptData() *diagnosis.Layout {
 		n.Name = text.Untrusted(n.Name.String())
 		n.Address = text.Untrusted(n.Address.String())
 	}
-	return &layout
+	warnings := make(map[diagnosis.StopAnswer]*stopWarning)
+	for _, failure := range layout.Failures {
+		warnings[failure.Stop] = newStopWarning(failure.Stop, "{nodes}")
+	}
+	return map[string]any{"layout": &layout, "warnings": warnings, "hasDownNodes": len(m.Unresponsive) > 0}
 }
 
 // IsWide reports whether the table has so many partitions that its columns must be narrow.
@@ -92,12 +101,8 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 		HasManyPartitions: len(result.Layout.Partitions) > maxPartitionColumns,
 		Unresponsive:      result.Health.Unresponsive,
 	}
-	critical := clusterMap.addNodes(result)
-	clusterMap.setSummary(result, critical)
-	if result.Health.IsDataAtRisk() && !result.IsDataRiskSuppressed {
-		clusterMap.Summary = wording.JoinNonEmpty(" ", clusterMap.Summary,
-			"The map shows only availability: data is at risk, so ask restate-lint whatif before you stop a node.")
-	}
+	clusterMap.Warnings = stopWarnings(result.Layout)
+	clusterMap.setSummary(result, clusterMap.addNodes(result))
 	return clusterMap
 }
 
@@ -114,9 +119,9 @@ func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID)
 		}
 		forecast := forecasts[described.Node.String()]
 		node.Impact, node.IsCritical = m.describeImpact(&node, forecast)
-		node.ShortImpact = node.State
-		if node.ShortImpact == "" && forecast != nil {
-			node.ShortImpact = wording.GroupDigits(len(forecast.Partitions))
+		node.ShortImpact = cmp.Or(node.State, countImpact(forecast))
+		if answer, isRegistered := m.Stops[described.Node]; isRegistered {
+			node.Warning = newStopWarning(answer, described.Node.String())
 		}
 		if node.IsCritical {
 			critical = append(critical, described.Node)
@@ -160,8 +165,8 @@ func (m *htmlMap) setSummary(result *diagnosis.Result, critical []cluster.NodeID
 		m.Summary = "The cluster is too large to simulate the failure of every node."
 	case len(critical) == 0 && domain >= 0:
 		m.Summary = "Losing the whole " + m.FailureDomains[domain].Title + " would cause an outage."
-	// the headline already reports the problem
-	case len(critical) == 0 && result.Health.FaultTolerance != health.ToleratesAnyNode:
+	// the headline or a warning already reports the problem
+	case len(critical) == 0 && (result.Health.FaultTolerance != health.ToleratesAnyNode || len(m.Warnings) > 0):
 	case len(critical) == 0:
 		m.Summary = "The cluster tolerates the failure of any one node."
 	case len(critical) == len(result.Layout.Nodes)-len(result.Health.Unresponsive):
@@ -194,6 +199,8 @@ func (n *htmlNode) setState(status *health.Status) {
 		n.State = n.Class.String()
 	case storage.AwaitsRepair():
 		n.State = "data loss"
+	case storage.HasLostData():
+		n.State = string(storage)
 	case slices.Contains(status.PossiblyRunning, n.Node):
 		n.State = "unresponsive"
 		n.IsWarning = true
@@ -216,8 +223,9 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 			segments := noderefs.Tally{Open: node.Usage.Open, Sealed: node.Usage.Sealed}
 			return "still referenced by " + segments.String(), false
 		}
-		return "", false
+		return wording.If(node.Class == cluster.Registered && !node.IsDown, "unknown"), false
 	}
+	more := wording.If(forecast.Uncertain, ", perhaps more")
 	partitions := m.describePartitions(forecast.Partitions)
 	switch {
 	case node.IsDown && len(forecast.Partitions) > 0:
@@ -229,17 +237,34 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 	case len(forecast.Partitions) > 0 && len(forecast.Partitions) == len(m.Partitions):
 		return "all partitions", true
 	case len(forecast.Partitions) > 0 && forecast.Metadata:
-		return partitions + "; metadata", true
+		return partitions + "; metadata" + more, true
 	case len(forecast.Partitions) > 0:
-		return partitions, true
+		return partitions + more, true
 	case forecast.Metadata:
-		return "metadata", true
+		return "metadata" + more, true
 	case len(forecast.Logs) > 0:
-		return "writes to " + wording.Count(len(forecast.Logs), "log"), true
-	case forecast.Uncertain || forecast.LeavesUnknown():
+		return "writes to " + wording.Count(len(forecast.Logs), "log") + more, true
+	case forecast.Uncertain:
 		return "unknown", false
 	}
 	return "nothing", false
+}
+
+// countImpact is the short form of describeImpact, for the failure of a node. forecast may be nil.
+func countImpact(forecast *diagnosis.Forecast) string {
+	switch {
+	case forecast == nil:
+		return "unknown"
+	case len(forecast.Partitions) > 0:
+		return wording.GroupDigits(len(forecast.Partitions)) + wording.If(forecast.Uncertain, "+")
+	case forecast.Metadata:
+		return "metadata"
+	case len(forecast.Logs) > 0:
+		return "logs"
+	case forecast.Uncertain:
+		return "unknown"
+	}
+	return "0"
 }
 
 // describePartitions lists the partitions if they fit into a cell, and otherwise counts them.

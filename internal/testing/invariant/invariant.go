@@ -101,7 +101,9 @@ var Claims = []Claim{
 	{"All partitions are available", func(status *health.Status) bool {
 		return len(status.Partitions.Unavailable)+len(status.Partitions.Unknown) == 0
 	}},
-	{"Part of the cluster is unavailable", isInOutage},
+	{"Part of the cluster is unavailable", func(status *health.Status) bool {
+		return isInOutage(status) && len(status.Partitions.Unavailable) < max(status.Partitions.Total, 1)
+	}},
 	{"is unavailable: ", isInOutage},
 	{"are unavailable: ", isInOutage},
 	{"not writable", isInOutage},

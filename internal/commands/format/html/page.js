@@ -22,10 +22,10 @@
   const partitionsBecome = (ids, state) => `${formatPartitions(ids)} ${ids.length === 1 ? "becomes" : "become"} ${state}`;
 
   // initMap lets the reader select nodes or a failure domain on a cluster map, and shows the impact
-  // of their failure or restart. All impacts are looked up in the forecasts of the report's layout.
-  // The script computes no quorums.
+  // of their failure or restart. All impacts and warnings are looked up in the forecasts of the
+  // report's layout. The script decides nothing.
   function initMap(map) {
-    const layout = JSON.parse(map.querySelector("script").textContent);
+    const { layout, warnings, hasDownNodes } = JSON.parse(map.querySelector("script").textContent);
     const nodeIDs = layout.nodes.map(n => n.node);
     const partitions = new Map(layout.partitions.map(p => [String(p.partition), p]));
     const keyOf = nodes => [...nodes].sort((a, b) => nodeIDs.indexOf(a) - nodeIDs.indexOf(b)).join(" ");
@@ -54,7 +54,9 @@
       const forecasts = [domain, ...nodes, nodes.length > 1 ? keyOf(nodes) : ""].map(key => failures.get(key)).filter(Boolean);
       return {
         metadata: forecasts.some(f => f.metadata),
+        logs: forecasts.some(f => f.logs),
         unknown: forecasts.some(f => f.uncertain) || (layout.incomplete && nodes.length > 1),
+        paused: forecasts.flatMap(f => f.paused ?? []),
         partitions: [...new Set(forecasts.flatMap(f => f.partitions ?? []))].sort((a, b) => a - b),
       };
     }
@@ -64,17 +66,38 @@
       return `If ${selectedNodes[0]} restarts with its data, ${effect}.` + (impact.metadata ? " The metadata store regains its quorum." : "");
     }
 
-    function describeFailure(impact) {
-      let effect = alreadyUnavailable ? "no further partition becomes unavailable" : "all partitions stay available";
+    // selectionWarnings returns the warnings against stopping the selected nodes, as elements. A
+    // pair without a forecast of its own has the warnings of its two nodes.
+    function selectionWarnings() {
+      const own = failures.get(selectedDomain || keyOf(selectedNodes));
+      const forecasts = own ? [own] : selectedNodes.map(id => failures.get(id));
+      return [...new Set(forecasts.map(f => f.stop))].filter(stop => warnings[stop]).map(stop => {
+        const ids = forecasts.filter(f => f.stop === stop).flatMap(f => f.nodes);
+        const isOnlyTogether = selectedNodes.every(id => failures.get(id).stop !== stop);
+        const nodes = selectedDomain ? selectedDomain.replace(":", " ") : joinAnd(ids) + (isOnlyTogether ? " together" : "");
+        const { text, colour } = warnings[stop];
+        return Object.assign(document.createElement("b"), { className: colour, textContent: text.replace("{nodes}", () => nodes) + " " });
+      });
+    }
+
+    // describeFailure promises that partitions stay available only if there is no warning.
+    function describeFailure(impact, hasWarning) {
+      let effect = "all partitions stay available";
       if (impact.partitions.length && impact.partitions.length + alreadyUnavailable === partitions.size) {
         effect = "all partitions are unavailable";
       } else if (impact.partitions.length) {
-        effect = partitionsBecome(impact.partitions, "unavailable");
+        effect = partitionsBecome(impact.partitions, "unavailable") + (impact.unknown ? ", and perhaps more" : "");
+      } else if (impact.logs) {
+        effect = "some logs cannot be written";
       } else if (impact.unknown) {
         effect = "the capture does not show which partitions stay available";
+      } else if (hasWarning || impact.paused.length) {
+        effect = `the simulation shows no ${alreadyUnavailable ? "further" : "lasting"} outage of a partition`;
       }
+      const paused = impact.paused.filter(id => !impact.partitions.includes(id));
+      if (paused.length) effect += `. No replica of ${formatPartitions(paused)} is left until a new one is ready`;
       const subject = selectedDomain ? selectedDomain.replace(":", " ") : joinAnd(selectedNodes);
-      const verb = (restarts.size ? "also " : "") + (selectedNodes.length > 1 ? "fail" : "fails");
+      const verb = (hasDownNodes ? "also " : "") + (selectedNodes.length > 1 ? "fail" : "fails");
       return `If ${subject} ${verb}, ${effect}.` + (impact.metadata ? " The metadata store loses its quorum, so metadata cannot change." : "");
     }
 
@@ -85,12 +108,13 @@
       const added = both.partitions.filter(p => !first.partitions.includes(p));
       const losesMetadata = both.metadata && !first.metadata;
       cell.classList.toggle("red", added.length > 0 || losesMetadata);
-      if (cell.closest(".chip")) {
-        cell.textContent = added.length;
+      const isChip = !!cell.closest(".chip");
+      if (added.length && isChip) {
+        cell.textContent = added.length + (both.unknown ? "+" : "");
       } else if (added.length) {
-        cell.textContent = formatPartitions(added, maxListedInRow) + (losesMetadata ? "; metadata" : "");
+        cell.textContent = formatPartitions(added, maxListedInRow) + (losesMetadata ? "; metadata" : "") + (both.unknown ? ", perhaps more" : "");
       } else {
-        cell.textContent = losesMetadata ? "metadata" : both.unknown ? "unknown" : "nothing else";
+        cell.textContent = losesMetadata ? "metadata" : both.unknown ? "unknown" : both.paused.length ? "a pause" : isChip ? "0" : "nothing else";
       }
     }
 
@@ -110,7 +134,7 @@
       cell.classList.remove("red");
       if (firstFailure && !isSelected && failures.has(id)) {
         renderSecondFailure(cell, id, firstFailure);
-      } else if (state || isSelected || !isDown) { // a chip has no separate state, so its cell keeps showing "down"
+      } else if (state || isSelected || failures.has(id)) { // a chip has no separate state, so its cell keeps showing "down"
         cell.textContent = "";
       }
     }
@@ -121,8 +145,13 @@
       if (!affectedNodes.length) return;
       const partition = partitions.get(element.dataset.column);
       const isAffected = partition ? impact.partitions.includes(partition.partition) : impact.metadata;
-      if (!isRestart) element.classList.remove("no-redundancy"); // forecasts do not cover redundancy
-      if (isAffected) element.classList.toggle("unavailable", !isRestart);
+      if (isAffected) {
+        element.classList.remove("no-redundancy", "unknown");
+        element.classList.toggle("unavailable", !isRestart);
+      } else if (impact.unknown && !element.matches(".unavailable")) {
+        element.classList.remove("no-redundancy");
+        element.classList.add("unknown");
+      }
       const hosts = partition ? [partition.leader, ...(partition.replicas ?? []), ...(partition.nodeset ?? [])] : [];
       element.classList.toggle("hosted", affectedNodes.some(id => hosts.includes(id)));
     }
@@ -136,7 +165,9 @@
 
       map.classList.toggle("simulating", isSimulating);
       map.querySelector(".clear").hidden = !isSimulating;
-      summary.textContent = !isSimulating ? initial.get(summary).text : restart ? describeRestart(impact) : describeFailure(impact);
+      const warned = restart ? [] : selectionWarnings();
+      summary.replaceChildren(...warned,
+        !isSimulating ? initial.get(summary).text : restart ? describeRestart(impact) : describeFailure(impact, warned.length > 0));
       impactHeading.textContent = !isSimulating ? initial.get(impactHeading).text : firstFailure ? impactHeading.dataset.second : "";
       for (const element of nodeElements) renderNode(element, affectedNodes, firstFailure);
       for (const element of columnElements) renderColumn(element, affectedNodes, impact, !!restart);

@@ -344,3 +344,9 @@
 - run: check removed-member-in-newest-segment.tar.gz
   edit: [{files: sql-logs.json, replace: N4, with: N2}]
   exit: [0]
+
+# The page marks a list that is cut, and an export gives no node an impact of 0.
+- run: check --format html every-fourth-log.tar.gz
+  exit: [1]
+  says: ['and 20 more segments', '<b>N2</b><small class="impact">unknown']
+  never: ['<small class="impact">0<']

@@ -213,3 +213,9 @@
 - run: check follower-ahead-of-restored-log/before.tar.gz
   exit: [0, 1]
   never: [log-records-lost, Do not restart N2, Keep the disk of N2]
+
+# A plain start does not bring back a node whose disk counts as lost.
+- run: check --format html two-marked-gone.tar.gz
+  exit: [1]
+  says: ['<em>gone</em>', 'Do not stop any node']
+  never: ['a restart restores']
