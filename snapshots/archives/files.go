@@ -28,8 +28,13 @@ func (f memFile) Close() error               { return nil }
 // A sectionFile is an open member that is a part of a larger file.
 type sectionFile struct {
 	*io.SectionReader
-	archiveFile io.Closer // nil for the file of a storage, which stays open
+	archiveFile io.Closer // nil if the larger file stays open
 	info        *memberNode
+}
+
+// NewSectionFile returns an open file with the given name that reads the first size bytes of data.
+func NewSectionFile(name string, data io.ReaderAt, size int64) fs.File {
+	return sectionFile{io.NewSectionReader(data, 0, size), nil, &memberNode{name: name, content: content{size: size}}}
 }
 
 func (f sectionFile) Stat() (fs.FileInfo, error) { return f.info, nil }

@@ -1,15 +1,12 @@
 package load
 
 import (
-	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"syscall"
 
-	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/text"
 )
 
@@ -41,51 +38,6 @@ const (
 	stdinPath = "-"
 	stdinName = "stdin"
 )
-
-// maxStdinSize is the maximum number of bytes that are buffered from standard input or from a pipe.
-const maxStdinSize = 1 << 30
-
-// A streamFS is a file system with one file, which holds the buffered content of standard input or
-// of a pipe, so that it can be read repeatedly.
-type streamFS struct {
-	name    string
-	content []byte
-}
-
-// readStream reads the stream to its end, and returns a file system that contains the data as a
-// file with the given name. It returns an error if the stream is longer than limit bytes.
-func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
-	content, err := io.ReadAll(io.LimitReader(in, limit+1))
-	if err == nil && int64(len(content)) > limit {
-		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", limit>>20)
-	}
-	return &streamFS{name, content}, err
-}
-
-// isInheritedDescriptor reports whether absPath names an open file descriptor of this process, as
-// a shell passes it for <(command). Other named pipes are never opened, because they may have no
-// writer, and opening them would block forever.
-func isInheritedDescriptor(absPath string) bool {
-	return absPath == "/dev/stdin" || path.Dir(absPath) == "/dev/fd" || path.Dir(absPath) == "/proc/self/fd"
-}
-
-// readPipe buffers the pipe at a path such as /dev/fd/63, as a file called "pipe-63".
-func readPipe(pipePath string) (*streamFS, error) {
-	pipe, err := os.Open(pipePath)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = pipe.Close() }() // opened read-only
-	return readStream("pipe-"+filepath.Base(pipePath), pipe, maxStdinSize)
-}
-
-// Open implements fs.FS.
-func (s *streamFS) Open(name string) (fs.File, error) {
-	if name != s.name {
-		return nil, fs.ErrNotExist
-	}
-	return archives.NewMemFile(name, s.content), nil
-}
 
 // A rootedFS is a directory on disk that symbolic links cannot escape.
 type rootedFS string
