@@ -2,49 +2,65 @@ package archives
 
 import (
 	"io"
-	"sync/atomic"
+	"sync"
 )
 
 // Limits on extraction.
 const (
-	baseSizeLimit       int64 = 128 << 10 // extracted bytes allowed for an archive of up to 2 KiB
+	baseSizeLimit       int64 = 512 << 10 // extracted bytes allowed for an archive of up to 1 KiB
 	largeSizeLimit      int64 = 1 << 30   // extracted bytes allowed for a large archive
 	maxCompressionRatio int64 = 50        // raises largeSizeLimit for very large archives
 	maxMembers          int64 = 100_000   // files and directories per archive
-	// extracted bytes per compressed byte beyond 2 KiB, up to largeSizeLimit
+	// extracted bytes per compressed byte beyond 1 KiB, up to largeSizeLimit
 	maxSmallArchiveRatio int64 = 4 << 10
+	// reserveSize is the number of further bytes that the members of any archive may take together.
+	reserveSize int64 = 64 << 20
 )
 
 // An extractionBudget counts the bytes and members that may still be extracted from an archive,
-// including the archives nested in it.
+// including the archives nested in it. It is safe for concurrent use.
+//
+// A series of exports compresses almost without bound, because its files repeat each other. A bomb
+// does so too, but it does harm through one huge file. So the size of the archive limits each file,
+// and the bytes of the files that were read whole are given back from a reserve.
 type extractionBudget struct {
-	bytesLeft, membersLeft atomic.Int64
+	mu sync.Mutex
+	allowance
+}
+
+type allowance struct {
+	bytesLeft, membersLeft int64
+	level                  int64 // up to which refill raises bytesLeft
+	reserve                int64 // bytes
 }
 
 // newBudget returns the budget for an archive file of size bytes. The limit rises steeply with
 // size, because etcd databases consist mostly of zeros and compress extremely well.
 func newBudget(size int64) *extractionBudget {
-	b := new(extractionBudget)
 	size = min(size, 1<<40) // so that the products cannot overflow
-	beyond2KiB := max(min(size, 1<<30)-(2<<10), 0)
-	limitIfSmall := baseSizeLimit + maxSmallArchiveRatio*beyond2KiB
-	limitIfLarge := max(largeSizeLimit, maxCompressionRatio*size)
-	b.bytesLeft.Store(min(limitIfSmall, limitIfLarge))
-	b.membersLeft.Store(maxMembers)
-	return b
+	beyond1KiB := max(min(size, 1<<30)-(1<<10), 0)
+	limitIfSmall := baseSizeLimit + maxSmallArchiveRatio*beyond1KiB
+	limit := min(limitIfSmall, max(largeSizeLimit, maxCompressionRatio*size))
+	return &extractionBudget{allowance: allowance{
+		bytesLeft: limit, membersLeft: maxMembers, level: limit, reserve: reserveSize,
+	}}
+}
+
+// left returns what is left of b.
+func (b *extractionBudget) left() allowance {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.allowance
 }
 
 // clone returns an independent budget with what is left of b.
-func (b *extractionBudget) clone() *extractionBudget {
-	clone := new(extractionBudget)
-	clone.bytesLeft.Store(b.bytesLeft.Load())
-	clone.membersLeft.Store(b.membersLeft.Load())
-	return clone
-}
+func (b *extractionBudget) clone() *extractionBudget { return &extractionBudget{allowance: b.left()} }
 
 // chargeBytes deducts bytes from the budget and returns errSizeLimit if that overdraws it.
 func (b *extractionBudget) chargeBytes(bytes int64) error {
-	if b.bytesLeft.Add(-bytes) < 0 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.bytesLeft -= bytes; b.bytesLeft < 0 {
 		return errSizeLimit
 	}
 	return nil
@@ -53,11 +69,40 @@ func (b *extractionBudget) chargeBytes(bytes int64) error {
 // chargeMember deducts one file or directory from the budget, plus 512 bytes for the memory that
 // its index entry takes.
 func (b *extractionBudget) chargeMember() error {
-	if b.membersLeft.Add(-1) < 0 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.membersLeft--; b.membersLeft < 0 {
 		return errTooManyMembers
 	}
-	b.bytesLeft.Add(-512)
+	b.bytesLeft -= 512
 	return nil
+}
+
+// chargeWindow deducts the window of a Zstandard decoder for good, and reports whether there was
+// room for it. The reserve pays for a window of the usual size.
+func (b *extractionBudget) chargeWindow(bytes int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case b.bytesLeft < 0:
+		return false
+	case bytes <= min(usualZstdWindow, b.reserve):
+		b.reserve -= bytes
+	case bytes <= b.bytesLeft:
+		b.bytesLeft, b.level = b.bytesLeft-bytes, b.level-bytes
+	default:
+		return false
+	}
+	return true
+}
+
+// refill gives back the bytes that were charged so far, as long as the reserve lasts. Call it after
+// a file was read whole.
+func (b *extractionBudget) refill() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	bytes := min(b.level-b.bytesLeft, b.reserve)
+	b.bytesLeft, b.reserve = b.bytesLeft+bytes, b.reserve-bytes
 }
 
 // A meteredReader charges the bytes that it reads to a budget, and fails once the budget is
@@ -68,8 +113,8 @@ type meteredReader struct {
 }
 
 func (m *meteredReader) Read(p []byte) (int, error) {
-	// bounds by how much one read can overdraw the budget
-	n, err := m.Reader.Read(p[:min(len(p), 256<<10)])
+	// Read at most one byte beyond the budget, so that the size of p does not decide how much is kept.
+	n, err := m.Reader.Read(p[:min(int64(len(p)), max(m.budget.left().bytesLeft, 0)+1)])
 	if budgetErr := m.budget.chargeBytes(int64(n)); budgetErr != nil {
 		return n, budgetErr
 	}

@@ -136,8 +136,7 @@ func TestFS_ReportsFlippedBits(t *testing.T) {
 func newLimitedFS(x []byte, bytes, members int64) *FS {
 	tree := newTestFS(map[string][]byte{"x": x})
 	tree.index.budget = new(extractionBudget)
-	tree.index.budget.bytesLeft.Store(bytes)
-	tree.index.budget.membersLeft.Store(members)
+	tree.index.budget.allowance = allowance{bytesLeft: bytes, membersLeft: members, level: bytes}
 	return tree
 }
 

@@ -159,10 +159,10 @@ func TestStorage_TemporaryFileIsPrivateAndHasNoName(t *testing.T) {
 }
 
 func TestStorage_TemporaryFileIsBoundedByExtractionLimit(t *testing.T) {
-	packed, kept := makeGzip(t, append([]byte(compressibleText(20)), make([]byte, 1<<20)...)), new(storage)
+	packed, kept := makeGzip(t, append([]byte(compressibleText(20)), make([]byte, 700<<10)...)), new(storage)
 	tree := newFSWith(fstest.MapFS{"x": {Data: packed}}, kept)
 	readAllFiles(t, tree)
-	limit := newBudget(int64(len(packed))).bytesLeft.Load()
+	limit := newBudget(int64(len(packed))).bytesLeft
 	if limit > 512<<10 {
 		t.Errorf("the extraction limit is %d bytes, want at most 512 KiB", limit)
 	}
@@ -240,7 +240,7 @@ func TestRelease_ClosesTemporaryFileAndLeavesOtherViews(t *testing.T) {
 func TestRelease_KeepsExtractionLimitAndReadErrors(t *testing.T) {
 	tree := newTestFS(map[string][]byte{
 		"fits": makeGzip(t, make([]byte, baseSizeLimit*3/4)),
-		"bomb": makeGzip(t, make([]byte, baseSizeLimit*4)),
+		"bomb": makeGzip(t, make([]byte, baseSizeLimit*3/2)),
 	})
 	for i := range 3 {
 		readAllFiles(t, tree)

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -11,8 +12,6 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
-
-	"restate-lint/snapshots/text"
 )
 
 // A memberHeader describes a member of an archive, independently of the archive's format.
@@ -95,7 +94,7 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 		tarHeader, err := members.Next()
 		switch {
 		case errors.Is(err, io.EOF):
-			return checkTarPadding(stream)
+			return checkPadding(stream)
 		// member names are never used as paths on disk
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
 			return err
@@ -121,9 +120,9 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 	}
 }
 
-// checkTarPadding returns an error unless rest, the data after the end marker of a tar archive,
+// checkPadding returns an error unless rest, the data after a tar archive or a compressed stream,
 // consists of zeros. It reads rest to the end, so that a decompressor verifies its checksum.
-func checkTarPadding(rest io.Reader) error {
+func checkPadding(rest io.Reader) error {
 	buffer := make([]byte, 8*tarBlockSize)
 	for {
 		n, err := rest.Read(buffer)
@@ -160,6 +159,9 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 		}
 		return unpacked
 	})
+	if err := commonRefusal(reader.File); err != nil {
+		return err
+	}
 	for _, file := range reader.File {
 		header := memberHeader{
 			name: file.Name,
@@ -170,10 +172,7 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 			header.mode = fs.ModeDir
 		}
 		content, err := file.Open()
-		const encryptedFlag = 1
-		if file.Flags&encryptedFlag != 0 {
-			err = text.Unsupportedf("the file is encrypted")
-		}
+		err = cmp.Or(refusalOf(file), err)
 		if err != nil {
 			content = errReader{err}
 		}
@@ -184,6 +183,32 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 		}
 	}
 	return nil
+}
+
+// refusalOf returns the reason why the content of an intact zip member cannot be read, or nil.
+func refusalOf(file *zip.File) error {
+	const encryptedFlag = 1
+	switch {
+	case file.Flags&encryptedFlag != 0:
+		return errPassword
+	case file.Method != zip.Store && file.Method != zip.Deflate && file.Method != zstd.ZipMethodWinZip:
+		return zip.ErrAlgorithm
+	}
+	return nil
+}
+
+// commonRefusal returns the first refusal of files if no compressed file among them can be read.
+// Tools store tiny files as they are, whatever method was chosen.
+func commonRefusal(files []*zip.File) (refusal error) {
+	const tinySize = 256 // bytes
+	for _, file := range files {
+		err := refusalOf(file)
+		if err == nil && (file.Method != zip.Store || file.UncompressedSize64 > tinySize) {
+			return nil
+		}
+		refusal = cmp.Or(refusal, err)
+	}
+	return refusal
 }
 
 // An errReader is an io.ReadCloser whose Read always returns the wrapped error.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -149,7 +150,7 @@ func (f *finder) addPath(arg string) error {
 		return f.searchDir(loc, recursive)
 	}
 	if recursive {
-		return errNotDirectory
+		return cmp.Or(archiveError(loc.fsys, "."), errNotDirectory)
 	}
 	class := classify(loc.fsys, loc.dir, true)
 	isLoose := f.collectIfLoose(loc, class)
@@ -202,7 +203,7 @@ func (s *search) noCaptureError() error {
 		err.Err = errors.New("contains server logs but no capture")
 		err.Hint = "try restate-lint timeline " + QuoteArg(s.root.displayPath)
 	case s.root.damage != nil:
-		return fmt.Errorf("%w: %w", errNoDocument, s.root.damage)
+		return s.root.damage
 	case slices.ContainsFunc(s.freeFiles(s.root), mayBeHandwritten):
 		err.Hint += ". " + documents.ExampleHint
 	}

@@ -253,7 +253,7 @@ func TestFind_ReportsUnusableArchives(t *testing.T) {
 			},
 			args: "a.tar.gz c/...",
 			wantErrors: []string{
-				"a.tar.gz: contains no Restate metadata: the archive is truncated",
+				"a.tar.gz: the archive is truncated",
 				"c/b.zip: the zip archive has no central directory: it is truncated or damaged",
 			},
 		},
