@@ -43,25 +43,36 @@ func checkUnknownNode(pass *lint.Pass) {
 		return m.Class == cluster.Unknown || m.WasNeverLogServer()
 	})
 	later := absentMembers(pass.Snapshot, pass.Snapshot.Later.Loglets, snapshots.Unknown)
+	responsive := make(responsiveCounts)
 	for _, id := range index.ReferencedNodes() {
 		if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
-			reportUnknownMember(pass, refs, later.take(refs))
+			reportUnknownMember(pass, refs, later.take(refs), responsive)
 		}
 	}
 	reportLoglets(pass, later)
 }
 
+// responsiveCounts remembers for each segment how many of its members can respond.
+type responsiveCounts map[*snapshots.Segment]int
+
+func (counts responsiveCounts) of(pass *lint.Pass, segment noderefs.Segment) int {
+	key := segment.Metadata()
+	if _, isKnown := counts[key]; !isKnown {
+		counts[key] = len(lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
+			return m.CanRespond() && !m.WasNeverLogServer()
+		}))
+	}
+	return counts[key]
+}
+
 // reportUnknownMember reports the segments whose nodesets contain refs.ID. That id is either
 // missing from the nodes configuration, or belongs to a node that was never a log server. For
 // later, see reportAbsentMember.
-func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs, later []*snapshots.Loglet) {
+func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs, later []*snapshots.Loglet, responsive responsiveCounts) {
 	segment := references.WorstSegment(pass, refs.Nodesets)
 	finding := lint.Finding{Expected: "a nodeset of registered nodes"}
 	if placement := segment.Metadata().Placement; placement != nil {
-		responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
-			return m.CanRespond() && !m.WasNeverLogServer()
-		})
-		finding.Observed = fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
+		finding.Observed = fmt.Sprintf("%d of %s can respond, replication %v", responsive.of(pass, segment),
 			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
 	}
 	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {

@@ -60,9 +60,16 @@ func (s *Source) ownLines(positions []Position) ([]Line, error) {
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(positions[a].Offset, positions[b].Offset) })
 	var scanner Scanner
 	scanner.Reset(f)
-	current := lineStart{number: 1} // the line that the scanner is in
+	current := lineStart{number: 1}    // the line that the scanner is in
+	resolved := make(map[Position]int) // indexes lines, because the search for a field is slow in a long value
 	for _, i := range order {
 		at := positions[i]
+		if same, ok := resolved[at]; ok {
+			lines[i] = lines[same]
+			continue
+		} else if at.field != "" {
+			resolved[at] = i
+		}
 		current = skipTo(&scanner, at.Offset-lineContext, current)
 		ahead := scanner.Lookahead(2*lineContext + fieldContext)
 		if at.Offset-scanner.Offset() >= int64(len(ahead)) {

@@ -48,8 +48,11 @@ func newRoute(status *health.Status, goals []remedies.Goal) route {
 	isDisplaced := make(map[cluster.NodeID]bool)
 	for _, goal := range goals {
 		for _, action := range goal.Actions {
+			if !definitionOf(action.Kind).displacesNodes() {
+				continue
+			}
 			for _, id := range action.Args.Nodes {
-				isDisplaced[id] = isDisplaced[id] || definitionOf(action.Kind).displacesNodes()
+				isDisplaced[id] = true
 			}
 		}
 	}

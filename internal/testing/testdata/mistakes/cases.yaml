@@ -95,3 +95,14 @@
   edit: [{files: partition_table.json, replace: '"partitions":', with: '"partitions": 4, "old":'}]
   exit: [1, 3]
   says: ['list of partitions is 4']
+
+# Restate creates nodesets of at most 128 members. The absent ones beyond that are reported too.
+- run: check ../../../../snapshots/examples/minimal
+  edit:
+    - files: bifrost_config.json
+      replace: '\[1,2,3\]'
+      with: '[1,2,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,23,24,25,26,27,28,29,30,31,32,33,34,35,36,37,38,39,40,41,42,43,44,45,46,47,48,49,50,51,52,53,54,55,56,57,58,59,60,61,62,63,64,65,66,67,68,69,70,71,72,73,74,75,76,77,78,79,80,81,82,83,84,85,86,87,88,89,90,91,92,93,94,95,96,97,98,99,100,101,102,103,104,105,106,107,108,109,110,111,112,113,114,115,116,117,118,119,120,121,122,123,124,125,126,127,128,129,130,3]'
+  exit: [1]
+  json:
+    'captures.0.findings.#(fingerprint=="nodeset-removed-node@node/N3").severity': error
+    'captures.0.findings.#(fingerprint=="nodeset-unknown-node@node/N130").severity': error
