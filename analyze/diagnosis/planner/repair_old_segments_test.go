@@ -180,6 +180,26 @@ func TestLastCopies_NoActionStopsTheirNode(t *testing.T) {
 	}
 }
 
+// An export does not show what the replicas have flushed. The members are in the storage state data-loss.
+func TestExport_NoEmptyStartWhileReplicasMayHaveOnlyCopies(t *testing.T) {
+	for _, row := range []struct {
+		name        string
+		lost        []int
+		startsEmpty bool
+	}{
+		{"one of four members is lost", []int{5}, true},
+		{"two of four members are lost", []int{4, 5}, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := modelOf(t, given.All(given.SealedOn(2, 3, 4, 5), given.Storage("data-loss", row.lost...), given.OnlyMetadata), nil).status
+			kinds := lists.Map(Steps(status), func(step actions.Step) actions.Kind { return step.Action })
+			if got := slices.Contains(kinds, actions.StartEmpty); got != row.startsEmpty {
+				t.Errorf("the plan %v has an empty start: %t, want %t", kinds, got, row.startsEmpty)
+			}
+		})
+	}
+}
+
 func plannedKinds(status *health.Status, list actions.List) []actions.Kind {
 	steps := NewPlan(status, remedies.Goal{Actions: list}).Steps
 	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskKept })
