@@ -2,6 +2,7 @@ package planner
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze/actions"
@@ -161,6 +162,26 @@ func TestTakenIDsAreUnreferenced_Decisions(t *testing.T) {
 	checkPrecondition(t, takenIDsAreUnreferenced, message.Nodes(3), "", []preconditionRow{
 		{"id taken, trimmed, but still in the open segment", idTaken(3), afterTrim, sim.No},
 	})
+}
+
+// During a network partition, the status can find that a seal cannot finish although the log is not
+// known to accept writes.
+func TestReplaceLostNode_AddsNoNodeWhileSealCannotFinish(t *testing.T) {
+	for _, row := range []struct {
+		name     string
+		change   change
+		addsNode bool
+	}{
+		{"a node is down", nil, true},
+		{"a seal needs that node", withCondition(health.CannotSeal, 5), false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			step := FirstStep(modelOf(t, given.Down(5), row.change).status, actions.ReplaceLostNode.For(message.Nodes(5)))
+			if got := strings.Contains(step.Do.String(), "add a new node"); got != row.addsNode {
+				t.Errorf("%q adds a node: %t, want %t", step.Do, got, row.addsNode)
+			}
+		})
+	}
 }
 
 // A drained node is otherwise on its way out, and is not started again.
