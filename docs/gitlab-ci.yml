@@ -4,21 +4,19 @@ golden:
   variables:
     LINTER_REPOSITORY: https://github.com/OWNER/restate-lint.git
     LINTER_COMMIT: COMMIT # a commit hash: another version may report other findings
-    LINTER: .restate-lint/restate-lint-$LINTER_COMMIT
   cache: # the build takes a minute, so keep the program, even if the check fails
     key: restate-lint-$LINTER_COMMIT
-    paths: [.restate-lint/restate-lint-$LINTER_COMMIT]
+    paths: [.restate-lint-$LINTER_COMMIT]
     when: always
   script:
+    - git clone --quiet "$LINTER_REPOSITORY" .restate-lint
+    - git -C .restate-lint checkout --quiet "$LINTER_COMMIT"
     - |
-      if ! "$LINTER" --version 2>/dev/null; then
-        rm -rf .restate-lint
-        git clone --quiet "$LINTER_REPOSITORY" .restate-lint
-        git -C .restate-lint checkout --quiet "$LINTER_COMMIT"
+      if ! "./.restate-lint-$LINTER_COMMIT" --version 2>/dev/null; then
         go build -C .restate-lint -o restate-lint .
-        mv .restate-lint/restate-lint "$LINTER"
+        mv .restate-lint/restate-lint ".restate-lint-$LINTER_COMMIT"
       fi
-    - $LINTER golden check --format text --format junit=golden.xml captures/...
+    - ./.restate-lint-$LINTER_COMMIT golden check --format text --format junit=golden.xml captures/...
   artifacts:
     when: always
     paths: [golden.xml]

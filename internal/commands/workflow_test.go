@@ -55,9 +55,8 @@ func TestGitLabJob_BuildsOnceForEachCommit(t *testing.T) {
 	shell := testtool.Require(t, "bash")
 	var pipeline struct {
 		Golden struct {
-			Variables map[string]string
-			Script    []string
-			Cache     struct {
+			Script []string
+			Cache  struct {
 				Key, When string
 				Paths     []string
 			}
@@ -74,16 +73,16 @@ func TestGitLabJob_BuildsOnceForEachCommit(t *testing.T) {
 go() { echo built; printf '#!/bin/sh\n[ "$1" = --version ] || echo ran %s\n' "$LINTER_COMMIT" >"$3/$5"; chmod +x "$3/$5"; }
 `
 	// Only the cached paths survive a run. They are restored under any key, as with a fallback key.
-	keepCache := "\nmkdir -p ../cache/.restate-lint; cp " + strings.Join(job.Cache.Paths, " ") + " ../cache/.restate-lint"
+	keepCache := "\ncp " + strings.Join(job.Cache.Paths, " ") + " ../cache"
 	dir := t.TempDir()
 	for i, run := range []struct{ commit, before, want string }{
 		{"a", "", "built\nran a\n"},
 		{"a", "", "ran a\n"},
 		{"b", "", "built\nran b\n"},
-		{"b", `printf '\177ELF\0' >"$LINTER"`, "built\nran b\n"}, // the cache was cut short
+		{"b", `printf '\177ELF\0' >.restate-lint-b`, "built\nran b\n"}, // the cache was cut short
 		{"b", "", "ran b\n"},
 	} {
-		script := tools + "LINTER=" + job.Variables["LINTER"] + "\nmkdir -p cache; rm -rf job; cp -R cache job; cd job\n" +
+		script := tools + "mkdir -p cache; rm -rf job; cp -R cache job; cd job\n" +
 			run.before + "\n" + strings.Join(job.Script, "\n") + keepCache
 		command := exec.Command(shell, "-ec", script) //nolint:gosec // the script comes from this repository
 		command.Dir, command.Env = dir, append(os.Environ(), "LINTER_COMMIT="+run.commit)
