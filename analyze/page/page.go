@@ -46,6 +46,8 @@ type Options struct {
 	Width int
 	// IsPiped is set if the output gets to that terminal through a pipe, such as that of a pager.
 	IsPiped bool
+	// IsWebPage is set for HTML output, whose reader may have no terminal. See Page.ReferToAll.
+	IsWebPage bool
 }
 
 // IsTerminal reports whether the output goes straight to a terminal. Its reader then also sees
@@ -67,6 +69,18 @@ type Page struct {
 	// CaptureDir is the directory of the capture that the page describes, for the positions of its
 	// mistakes. It is a result of Options.ShownDir.
 	CaptureDir string
+	// RefersToAll is set by ReferToAll.
+	RefersToAll bool
+}
+
+// ReferToAll returns the words that lead the reader to what only ShowAll prints. inTerminal names
+// the flag. onWebPage names the full report, which the HTML format then appends.
+func (p *Page) ReferToAll(inTerminal any, onWebPage string) RichText {
+	p.RefersToAll = true
+	if p.IsWebPage {
+		return Join(onWebPage)
+	}
+	return Join(inTerminal)
 }
 
 // ShownDir returns dir, the directory of a capture, if positions should begin with it. It returns ""
@@ -88,7 +102,7 @@ const (
 	StatusBlock    BlockKind = "facts"     // uses StatusRows
 	StepsBlock     BlockKind = "steps"     // steps without branches; uses Steps and InstructionLabel
 	PlanBlock      BlockKind = "plan"      // uses Plan
-	CommandsBlock  BlockKind = "commands"  // uses Commands; for text and Markdown only
+	CommandsBlock  BlockKind = "commands"  // uses Commands
 	EventsBlock    BlockKind = "events"    // uses Events
 )
 
@@ -267,12 +281,9 @@ func (p *Page) AddField(width int, name, text string) {
 
 // AddScriptSection adds a section with the lines of a script, unless there are none.
 func (p *Page) AddScriptSection(title string, lines []string) {
-	for i, line := range lines {
-		if i == 0 {
-			p.AddSection(title)
-		}
-		code := strings.TrimLeft(line, " ")
-		p.AddIndented(2+len(line)-len(code), Code.Span(code)).NoWrap = true
+	if len(lines) > 0 {
+		p.AddSection(title)
+		p.AddBlock(Block{Kind: CommandsBlock, Indent: 2, Commands: lines})
 	}
 }
 
@@ -365,12 +376,23 @@ func AddTable[T any](p *Page, names []string, items []T, row func(*T) []string, 
 	}
 	p.AddBlock(Block{Kind: TableBlock, Header: rows[0], Rows: rows[1:]})
 	if len(shown) < len(items) {
-		p.AddIndented(2, "… and ", wording.GroupDigits(len(items)-len(shown)), " more: ", hint)
+		p.AddIndented(2, "… and ", wording.GroupDigits(len(items)-len(shown)), " more: ", p.ReferToAll(hint, FullReportHint))
 	}
 }
 
-// ShowAllHint is the usual hint of AddTable.
-const ShowAllHint = "--all shows them"
+// ShowAllHint is the usual hint of AddTable. A web page has FullReportHint in its place.
+const (
+	ShowAllHint    = "--all shows them"
+	FullReportHint = "the full report below shows them"
+)
+
+// Command returns the shell commands of a block that has nothing else but a label, and otherwise "".
+func (b *Block) Command() string {
+	if b.NoWrap && len(b.Body) == 1 && b.Body[0].Style == Code {
+		return b.Body[0].Text
+	}
+	return strings.Join(b.Commands, "\n")
+}
 
 // LabelledBody returns the label of the block, if it has one, followed by its body.
 func (b *Block) LabelledBody() RichText {

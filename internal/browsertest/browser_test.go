@@ -253,7 +253,8 @@ func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 			}
 			for _, loss := range append(losses, nodes[0]+","+nodes[1], nodes[1]+","+nodes[len(nodes)-1]) {
 				var answer struct {
-					After struct {
+					Answer string
+					After  struct {
 						Metadata   struct{ State string }
 						Partitions struct{ Unavailable []int }
 					}
@@ -279,8 +280,9 @@ func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 					t.Errorf("without %s, the page shows a metadata quorum: %t, want %t", loss, hasQuorum, want)
 				}
 				first, _, _ := strings.Cut(strings.Replace(loss, ":", " ", 1), ",")
-				if want := "If " + first; !strings.HasPrefix(sentence, want) {
-					t.Errorf("without %s, the page shows %q, want the prefix %q", loss, sentence, want)
+				opening := map[string]string{"yes": "If ", "no": "Do not stop ", "wait": "Do not stop ", "unknown": "Stopping "}
+				if want := opening[answer.Answer]; !strings.HasPrefix(sentence, want) || !strings.Contains(sentence, "If "+first) {
+					t.Errorf("without %s, whatif answers %s, but the page shows %q", loss, answer.Answer, sentence)
 				}
 			}
 		})

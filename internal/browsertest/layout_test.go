@@ -93,20 +93,23 @@ const unexplainedMarks = `(() => {
 // timelineFaults lists the labels of a chart that overlap another or leave the screen, and the
 // tables that must be scrolled.
 const timelineFaults = `(() => {
-	const labels = [...document.querySelectorAll('.lanes text')].map(e => [e.textContent, e.getBoundingClientRect()]);
+	const labels = [...document.querySelectorAll('.lanes text')].filter(e => e.checkVisibility()).map(e => [e.textContent, e.getBoundingClientRect()]);
 	const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top + 3 < b.bottom && b.top + 3 < a.bottom;
 	const overlapping = labels.filter(([, a], i) => a.right > innerWidth || labels.some(([, b], k) => k < i && overlap(a, b)));
-	const wide = [document.documentElement, document.querySelector('.table')].filter(e => e.scrollWidth > e.clientWidth);
+	const wide = [document.documentElement, document.querySelector('.table')].filter(e => e?.scrollWidth > e?.clientWidth);
 	return [...overlapping.map(([text]) => 'label ' + text), ...wide.map(e => 'width of ' + e.tagName)];
 })()`
 
 func TestTimeline_FitsAPhone(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "timeline.html")
-	output(t, "timeline", "../testing/testdata/history/many-incidents.tar.zst", "--output", file)
-	tab := open(t, file)
-	do(t, tab, chromedp.EmulateViewport(390, 800))
-	if faults := do(t, tab, chromedp.Evaluate[[]string](timelineFaults)); len(faults) > 0 {
-		t.Errorf("the timeline has the faults %q, want nothing that overlaps or overflows", faults)
+	for _, path := range []string{
+		testdata + "history/many-incidents.tar.zst", testdata + "server-logs/incidents/outages-1.7.12/logs.tar.gz",
+		examples + "history", examples + "incidents", examples + "server-logs.tar.gz",
+	} {
+		tab := open(t, pageFrom(t, "timeline", path))
+		do(t, tab, chromedp.EmulateViewport(390, 800))
+		if faults := do(t, tab, chromedp.Evaluate[[]string](timelineFaults)); len(faults) > 0 {
+			t.Errorf("the timeline of %s has the faults %q, want nothing that overlaps or overflows", path, faults)
+		}
 	}
 }
 

@@ -30,6 +30,7 @@ type timelineChart struct {
 	Ticks        []axisTick
 	// NumberedEvents have a pin in the chart. OtherEvents are only listed below it.
 	NumberedEvents, OtherEvents []chartEvent
+	OmittedEvents               int // the number of events that withFewOthers left out
 }
 
 type chartEvent struct {
@@ -105,6 +106,8 @@ type eventPin struct {
 type axisTick struct {
 	Offset float64
 	Text   string
+	// IsCrowded is set if a phone has no room for the label between those of its neighbours.
+	IsCrowded bool
 }
 
 // IsAtEdge reports whether the tick is so close to the right edge that its centered label may
@@ -137,7 +140,13 @@ func chartServerLogs(result *diagnosis.Result) *timelineChart {
 		t.MarkClusterFaulty()
 	}
 	t = page.SanitizedCopy(t)
-	return newTimelineChart(t, withFewOthers(t.ListedEvents()))
+	all := t.ListedEvents()
+	events := withFewOthers(all)
+	chart := newTimelineChart(t, events)
+	if chart != nil {
+		chart.OmittedEvents = len(all) - len(events)
+	}
+	return chart
 }
 
 // newTimelineChart lays out a chart of t with the given events. It returns nil if t covers no time.
@@ -549,7 +558,13 @@ func (c *timelineChart) addTicks() {
 	step := tickInterval(time.Duration(c.span.Latest - c.span.Earliest))
 	layout := tickLayout(step)
 	first := (c.span.Earliest/timeline.Time(step) + 1) * timeline.Time(step)
+	const phoneCharacterWidth = 3.6 // percent of the axis
+	free := 0.0                     // the first offset at which a phone has room for another label
 	for at := first; at < c.span.Latest && len(c.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
-		c.Ticks = append(c.Ticks, axisTick{c.offsetOf(at), at.UTC().Format(layout)})
+		tick := axisTick{Offset: c.offsetOf(at), Text: at.UTC().Format(layout)}
+		if tick.IsCrowded = tick.Offset < free; !tick.IsCrowded {
+			free = tick.Offset + phoneCharacterWidth*float64(len(tick.Text)+1)
+		}
+		c.Ticks = append(c.Ticks, tick)
 	}
 }

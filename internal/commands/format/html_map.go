@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/noderefs"
@@ -21,8 +22,10 @@ type htmlMap struct {
 	FailureDomains []htmlDomain
 	Summary        string
 	// Warnings say which nodes the gate for restarts does not let stop. No selection hides them.
-	Warnings     []stopWarning
-	Unresponsive []cluster.NodeID
+	Warnings []stopWarning
+	// PlanStopsNodes is set if a step stops a node, which a warning must not seem to forbid.
+	PlanStopsNodes bool
+	Unresponsive   []cluster.NodeID
 	// HasManyPartitions is set if a table with a column for each partition would be too wide.
 	HasManyPartitions bool
 }
@@ -102,6 +105,8 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 		Unresponsive:      result.Health.Unresponsive,
 	}
 	clusterMap.Warnings = stopWarnings(result.Layout)
+	clusterMap.PlanStopsNodes = slices.ContainsFunc(slices.Concat(result.Steps, result.LaterSteps),
+		func(step actions.Step) bool { return step.Downtime.AnyNode || len(step.Downtime.Nodes) > 0 })
 	clusterMap.setSummary(result, clusterMap.addNodes(result))
 	return clusterMap
 }

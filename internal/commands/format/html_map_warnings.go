@@ -46,7 +46,11 @@ func newStopWarning(stop diagnosis.StopAnswer, nodes string) *stopWarning {
 	case health.Wait:
 		return &stopWarning{"do not stop yet", "Do not stop " + nodes + " yet" + reason, page.Amber}
 	}
-	return &stopWarning{"stop: unknown", "Stopping " + nodes + " may not be safe" + reason, page.Amber}
+	colour := page.Amber
+	if stop.Obstacle == health.NoLiveState { // no reason for alarm: every export lacks it
+		colour = page.Faint
+	}
+	return &stopWarning{"stop: unknown", "Stopping " + nodes + " may not be safe" + reason, colour}
 }
 
 // stopWarnings returns one warning for each group of nodes with the same answer, refusals first.

@@ -35,7 +35,7 @@ func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 			marker: `{"cluster_name":"torn","max_version":"1.7.12","current_version":"1.7.12"}`,
 			text:   "metadata    3 configured   not observed\n  logs        1 configured   not observed\n",
 			never:  []string{"are up", "writable"},
-			page:   `<dl class="status"><dt>Data</dt>`,
+			page:   `3 configured</b><span>Not observed`,
 		},
 		{
 			name:    "unresponsive nodes",

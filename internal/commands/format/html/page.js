@@ -108,11 +108,12 @@
       const added = both.partitions.filter(p => !first.partitions.includes(p));
       const losesMetadata = both.metadata && !first.metadata;
       cell.classList.toggle("red", added.length > 0 || losesMetadata);
+      const mayLoseMore = both.unknown && both.partitions.length + alreadyUnavailable < partitions.size;
       const isChip = !!cell.closest(".chip");
       if (added.length && isChip) {
-        cell.textContent = added.length + (both.unknown ? "+" : "");
+        cell.textContent = added.length + (mayLoseMore ? "+" : "");
       } else if (added.length) {
-        cell.textContent = formatPartitions(added, maxListedInRow) + (losesMetadata ? "; metadata" : "") + (both.unknown ? ", perhaps more" : "");
+        cell.textContent = formatPartitions(added, maxListedInRow) + (losesMetadata ? "; metadata" : "") + (mayLoseMore ? ", perhaps more" : "");
       } else {
         cell.textContent = losesMetadata ? "metadata" : both.unknown ? "unknown" : both.paused.length ? "a pause" : isChip ? "0" : "nothing else";
       }
@@ -171,21 +172,22 @@
       impactHeading.textContent = !isSimulating ? initial.get(impactHeading).text : firstFailure ? impactHeading.dataset.second : "";
       for (const element of nodeElements) renderNode(element, affectedNodes, firstFailure);
       for (const element of columnElements) renderColumn(element, affectedNodes, impact, !!restart);
-      saveSelectionInURL();
     }
 
     function select(nodes, domain = "") {
       selectedNodes = nodes;
       selectedDomain = domain;
       render();
+      saveSelectionInURL();
     }
 
-    // toggleNode adds a node to the selection or removes it. A node that is down can only be
-    // selected alone. A third node replaces the second.
-    function toggleNode(id) {
-      if (selectedNodes.includes(id)) select(selectedNodes.filter(other => other !== id));
-      else if (restarts.has(id)) select([id]);
-      else if (failures.has(id)) select(restarts.has(selectedNodes[0]) ? [id] : [...selectedNodes.slice(0, 1), id]);
+    // toggled returns nodes with id added or removed. A node that is down can only be selected
+    // alone. A third node replaces the second.
+    function toggled(nodes, id) {
+      if (nodes.includes(id)) return nodes.filter(other => other !== id);
+      if (restarts.has(id)) return [id];
+      if (!nodeIDs.includes(id) || !failures.has(id)) return nodes;
+      return restarts.has(nodes[0]) ? [id] : [...nodes.slice(0, 1), id];
     }
 
     function describePartition(p) {
@@ -218,24 +220,29 @@
       detail.textContent = partition ? describePartition(partition) : node ? describeNode(node) : initial.get(detail).text;
     }
 
-    // The URL fragment holds the selection, so that a simulation can be shared as a link.
+    // The URL fragment holds the selection, so that a simulation can be shared as a link. On a page
+    // with several captures, it begins with the id of the capture: "#capture-3/without=N1".
+    const scope = document.querySelector("nav") ? `#${map.closest("article").id}/` : "#";
+
     function saveSelectionInURL() {
-      const fragment = selectedDomain || (selectedNodes.length ? "without=" + selectedNodes.join(",") : "");
-      if (decodeURIComponent(location.hash.slice(1)) !== fragment && (fragment || /^#(without|zone|region)/.test(location.hash))) {
-        history.replaceState(null, "", fragment ? "#" + encodeURI(fragment) : location.pathname);
-      }
+      const selection = selectedDomain || (selectedNodes.length ? "without=" + selectedNodes.join(",") : "");
+      history.replaceState(null, "", selection ? scope + encodeURI(selection) : location.pathname + location.search);
     }
 
+    // loadSelectionFromURL ignores a fragment that is no selection on this map.
     function loadSelectionFromURL() {
-      const [, prefix, value] = /^#(without=|zone:|region:)(.+)/.exec(decodeURIComponent(location.hash)) ?? [];
-      if (prefix === "without=") select(value.split(",").filter(id => failures.has(id) || restarts.has(id)).slice(0, 2));
-      else select([], prefix && failures.has(prefix + value) ? prefix + value : "");
+      const selection = location.hash.startsWith(scope) ? location.hash.slice(scope.length) : "";
+      const [, ids] = /^without=(.+)/.exec(selection) ?? [];
+      selectedDomain = (layout.failures ?? []).find(f => f.domain && encodeURI(f.domain) === selection)?.domain ?? "";
+      selectedNodes = [...new Set(ids?.split(/,|%2C/i))].reduce(toggled, []);
+      render();
+      if (scope !== "#" && (selectedDomain || selectedNodes.length)) map.scrollIntoView();
     }
 
     map.addEventListener("click", event => {
       const node = event.target.closest("[data-node]")?.dataset.node, domain = event.target.closest("[data-domain]")?.dataset.domain;
       if (event.target.matches(".clear")) select([]);
-      else if (node) toggleNode(node);
+      else if (node) select(toggled(selectedNodes, node));
       else if (failures.has(domain)) select([], domain === selectedDomain ? "" : domain);
     });
     map.addEventListener("keydown", event => {
@@ -253,20 +260,31 @@
       });
     }
     map.querySelector("input")?.addEventListener("input", event => showDetail(String(event.target.valueAsNumber)));
-    if (map === document.querySelector(".map")) {
-      addEventListener("hashchange", loadSelectionFromURL);
-      loadSelectionFromURL();
-    }
+    addEventListener("hashchange", loadSelectionFromURL);
+    if (location.hash.startsWith(scope)) loadSelectionFromURL();
   }
 
-  // initFilter hides the findings that lack one of the typed words or have a severity that is not
+  // searchTerms returns a test for each term of a query. "log 2" and "partition 2" are one term
+  // each, which also matches "logs 0-3". An id such as "n1" or "1_2" must be a whole word.
+  function searchTerms(query) {
+    const terms = query.toLowerCase().matchAll(/\b(log|partition)s? +(\d+)\b|(?:loglet +)?\b(n\d+|\d+_\d+)\b|\S+/g);
+    return [...terms].map(([word, noun, number, id]) => {
+      if (id) return text => new RegExp(`\\b${id}\\b`).test(text);
+      if (!noun) return text => text.includes(word);
+      const lists = new RegExp(`\\b${noun}s?[\\s/]((?:\\d+(?:-\\d+)?\\b(?:, | and )?)+)`, "g");
+      return text => [...text.matchAll(lists)].flatMap(([, list]) => [...list.matchAll(/(\d+)(?:-(\d+))?/g)])
+        .some(([, first, last]) => +first <= +number && +number <= +(last ?? first));
+    });
+  }
+
+  // initFilter hides the findings that lack one of the typed terms or have a severity that is not
   // selected. A short list of findings has no filter.
   function initFilter(section) {
     const input = section.querySelector(".filter input");
     if (!input) return;
 
     function applyFilter() {
-      const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
+      const terms = searchTerms(input.value);
       const severities = queryAll(".filter [aria-pressed=true]", section).map(button => button.dataset.severity);
       for (const problem of queryAll(".problem", section.parentNode)) {
         const title = problem.querySelector(".title").textContent;
@@ -274,7 +292,7 @@
           // skip the source excerpt, which includes text about other entities
           const parts = [...finding.childNodes].filter(child => child.nodeName !== "PRE").map(child => child.textContent);
           const text = [title, ...parts, finding.dataset.keywords].join(" ").toLowerCase();
-          finding.hidden = !words.every(word => text.includes(word));
+          finding.hidden = !terms.every(matches => matches(text));
         }
         const hasSeverity = !severities.length || severities.includes(problem.dataset.severity);
         problem.hidden = !hasSeverity || !problem.querySelector("[data-keywords]:not([hidden])");
@@ -300,6 +318,7 @@
         await navigator.clipboard.writeText(source.textContent);
         button.textContent = "Copied";
       } catch { // the browser denies access to the clipboard
+        source.hidden = false; // hidden text cannot be selected
         getSelection().selectAllChildren(source);
         button.textContent = "Press Ctrl+C";
       }
@@ -315,6 +334,13 @@
     }
   }
 
+  // keepWordsWhole keeps the browser from breaking a line of code at a hyphen, as in "--trim-log".
+  function keepWordsWhole(code) {
+    if (code.childElementCount) return;
+    code.replaceChildren(...code.textContent.split(/(\s+)/).map(word =>
+      word.includes("-") ? Object.assign(document.createElement("span"), { className: "unbroken", textContent: word }) : word));
+  }
+
   function showAge(time) {
     const days = Math.floor((Date.now() - Date.parse(time.dateTime)) / (24 * 60 * 60 * 1000));
     if (days > 0) time.textContent = ` (${count(days, "day")} ago)`;
@@ -325,6 +351,7 @@
   queryAll(".findings").forEach(initFilter);
   queryAll(".copy").forEach(initCopyButton);
   queryAll(".steps li, .steps p, .blocks > p, .problem-body > p").forEach(formatCodeSpans);
+  queryAll("code").forEach(keepWordsWhole);
   queryAll(".age").forEach(showAge);
-  addEventListener("beforeprint", () => queryAll("details:not(.rule)").forEach(details => { details.open = true; }));
+  addEventListener("beforeprint", () => queryAll("details:not(.rule, .full)").forEach(details => { details.open = true; }));
 })();

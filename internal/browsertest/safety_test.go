@@ -1,0 +1,91 @@
+package browsertest
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// The tests in this file compare a page with what the text report and the gates say.
+
+const (
+	testdata = "../testing/testdata/"
+	examples = "../../snapshots/examples/"
+)
+
+func TestFindings_CutListSaysSo(t *testing.T) {
+	tab := open(t, pageOf(t, testdata+"absent-members/every-fourth-log.tar.gz"))
+	do(t, tab, chromedp.Click(chromedp.CSS(".problem summary")))
+	text := textOf(t, tab, ".problem-body")
+	if listed := len(regexp.MustCompile(`(?m)^Log \d+, segment`).FindAllString(text, -1)); listed != 12 {
+		t.Errorf("the finding lists %d of its 32 segments, want 12", listed)
+	}
+	assertText(t, tab, ".problem-body", "and 20 more segments", "")
+}
+
+func TestMap_SelectionKeepsWarning(t *testing.T) {
+	for path, want := range map[string]string{
+		examples + "removed-node/after":               "Do not stop N1: data is at risk.",
+		examples + "removed-node/before":              "Stopping N1 may not be safe: the capture lacks live state.",
+		examples + "outage.tar.gz":                    "Do not stop N1: the cluster already has an outage.",
+		capture(t, "removed-node-1.7.12-4-tombstone"): "Do not stop N1: data is at risk.",
+	} {
+		tab := open(t, pageOf(t, path))
+		do(t, tab, chromedp.Click(chromedp.CSS(`[data-node="N1"] button`)))
+		assertText(t, tab, ".summary", want, "all partitions stay available")
+		assertText(t, tab, ".stop-warning", strings.Replace(want, "N1", "any node", 1), "")
+	}
+}
+
+func TestMap_UnknownIsNotZero(t *testing.T) {
+	tab := open(t, pageOf(t, testdata+"absent-members/every-fourth-log.tar.gz"))
+	assertText(t, tab, `[data-node="N2"] .impact`, "unknown", "0")
+	do(t, tab, chromedp.Click(chromedp.CSS(`[data-node="N5"]`)))
+	assertText(t, tab, `[data-node="N3"] .impact`, "", "^0")
+}
+
+func TestMap_OffersNoRestartOfLostDisk(t *testing.T) {
+	for path, node := range map[string]string{
+		"lost-disks/two-marked-gone.tar.gz":   `[data-node="N4"]`,
+		"reports/lost-disk-and-outage.tar.gz": `[data-node="N2"]`,
+	} {
+		tab := open(t, pageOf(t, testdata+path))
+		assertText(t, tab, node, "gone|data loss", "restart")
+		do(t, tab, chromedp.Click(chromedp.CSS(node+" button")))
+		assertText(t, tab, ".summary", "", "restart")
+	}
+}
+
+func TestFindings_FilterByID(t *testing.T) {
+	tab := open(t, pageOf(t, examples+"unsafe-start.tar.gz"))
+	for query, want := range map[string]string{
+		"1_2": "N4 was removed", "loglet 1_2": "N4 was removed", "log 2": "N4 was removed", "partition 2": "N2 is down",
+		"log 9": "No finding matches", "1_22": "No finding matches", "n44": "No finding matches",
+	} {
+		do(t, tab, chromedp.Evaluate[any](`{ const input = document.querySelector(".filter input");
+			input.value = "`+query+`"; input.dispatchEvent(new Event("input")) }`))
+		if got := textOf(t, tab, ".findings"); !strings.Contains(got, want) {
+			t.Errorf("the filter %q shows\n%s\nwant %q", query, got, want)
+		}
+	}
+}
+
+func TestFindings_ShowOnlyTheirOwnSteps(t *testing.T) {
+	tab := open(t, pageOf(t, examples+"unsafe-start.tar.gz"))
+	do(t, tab, chromedp.Evaluate[any](`document.querySelectorAll(".problem").forEach(e => { e.open = true })`))
+	assertText(t, tab, ".can-wait", "Evidence", "original disks|Fix: step")
+	assertText(t, tab, ".findings .problem-body", `(?s)All partitions are unavailable.*Fix: steps 1 and 3`, "Part of the cluster")
+}
+
+func TestMap_LeaderThatIsDownDiffersFromFollower(t *testing.T) {
+	tab := open(t, pageOf(t, examples+"healthy.tar.gz"))
+	do(t, tab, chromedp.Evaluate[any](`document.querySelector("tbody .leader").closest("tr").click()`))
+	fill := func(selector string) string {
+		return do(t, tab, chromedp.Evaluate[string](`getComputedStyle(document.querySelector("`+selector+`")).backgroundColor`))
+	}
+	if leader := fill("tbody .down .leader"); leader == fill(".legend .down i:not(.leader)") {
+		t.Errorf("a leader and a follower that are down both have the colour %s", leader)
+	}
+}
