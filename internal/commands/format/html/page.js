@@ -334,7 +334,7 @@
     }
   }
 
-  // keepWordsWhole keeps the browser from breaking a line of code at a hyphen, as in "--trim-log".
+  // keepWordsWhole keeps the browser from breaking a line of code at the hyphens of a flag.
   function keepWordsWhole(code) {
     if (code.childElementCount) return;
     code.replaceChildren(...code.textContent.split(/(\s+)/).map(word =>
