@@ -35,17 +35,25 @@ func (state *State) WithoutHistory() *State {
 		transient:     state.transient,
 		isRebuilt:     true,
 	}
-	for entity, facts := range state.Facts {
+	for entity, facts := range WithoutSubscriptions(state.Facts) {
 		if name, ok := historyFacts[entity.Kind]; ok {
 			facts = maps.Clone(facts)
 			delete(facts, name)
 		}
-		if entity.Kind != analyze.SubscriptionEntity {
-			shape.Facts[entity] = facts
-		}
+		shape.Facts[entity] = facts
 	}
-	delete(shape.Facts[analyze.WholeCluster], analyze.CompletenessFact(analyze.SubscriptionEntity)) // a clone
 	return shape
+}
+
+// WithoutSubscriptions returns a copy of table that says nothing about Kafka subscriptions.
+func WithoutSubscriptions(table analyze.FactTable) analyze.FactTable {
+	table = maps.Clone(table)
+	maps.DeleteFunc(table, func(e analyze.Entity, _ analyze.Facts) bool { return e.Kind == analyze.SubscriptionEntity })
+	if facts := maps.Clone(table[analyze.WholeCluster]); facts != nil {
+		delete(facts, analyze.CompletenessFact(analyze.SubscriptionEntity))
+		table[analyze.WholeCluster] = facts
+	}
+	return table
 }
 
 // IsRebuilt reports whether the state is a result of WithoutHistory.
