@@ -526,7 +526,8 @@ func (op *operator) writeAsSequencer(id int, meanwhile func()) {
 	op.mustRun("partitions placement unfreeze 0")
 }
 
-// restoreLogStore restarts N3 with a copy of its log store that lacks records which N3 sequenced.
+// restoreLogStore restarts N3 with a copy of its log store that lacks records which N3 sequenced. It
+// also restarts N2, so that no capture proves that the other members have all copies.
 func (op *operator) restoreLogStore() {
 	store, backup := filepath.Join(op.Dir(3), "n3", "log-store"), op.Dir(3)+".backup"
 	op.writeAsSequencer(3, func() {
@@ -542,6 +543,10 @@ func (op *operator) restoreLogStore() {
 	}
 	op.Restart(3)
 	op.awaitAlive(3)
+	op.settle()
+	op.Stop(2)
+	op.Restart(2)
+	op.awaitAlive(2)
 	for _, loglet := range op.sealedSegmentsOn(3) {
 		op.askLogServers(loglet)
 	}
