@@ -185,6 +185,8 @@ func Excerpt(result gjson.Result) string {
 		return "nothing"
 	case result.Type == gjson.JSON:
 		raw = result.Get("@ugly").Raw // independent of indentation
+	case result.Type == gjson.String && len(raw) > limit:
+		return outputEscaper.Replace(Truncate(raw, limit-1)) + `"`
 	}
 	return outputEscaper.Replace(Truncate(raw, limit))
 }

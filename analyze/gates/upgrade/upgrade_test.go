@@ -539,8 +539,8 @@ func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	config := strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
 	for fingerprint, want := range map[string]struct{ from, running string }{
-		"7": {"1.5.0", "1.5.x on N1 (inferred from the metadata)"},
-		"0": {"1.4.0", "1.4.x on N1 (inferred from the metadata)"},
+		"7":    {"1.5.0", "1.5.x on N1 (inferred from the metadata)"},
+		"null": {"1.4.0", "1.4.x on N1 (inferred from the metadata)"},
 	} {
 		t.Run("fingerprint "+fingerprint, func(t *testing.T) {
 			const key = `"cluster_fingerprint": `
