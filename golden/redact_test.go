@@ -199,8 +199,8 @@ func TestStoreReadRedactions_ReadsFileInStore(t *testing.T) {
 func TestStoreReadRedactions_RejectsLargeFile(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	path := filepath.Join(store.Dir, golden.RedactionsFile)
-	writeFile(t, path, bytes.Repeat([]byte("["), 64<<10))
-	want := path + ": is larger than 8 KiB"
+	writeFile(t, path, bytes.Repeat([]byte("["), 257<<10))
+	want := path + ": is larger than the limit of 256 KiB"
 	if _, err := store.ReadRedactions(); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("ReadRedactions() = %v, want an error with %q", err, want)
 	}

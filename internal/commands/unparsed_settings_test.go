@@ -28,7 +28,7 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 		"TOML 1.1":             {"restate.toml", name + "a = {\n}\n", `(?s)restate.toml:2:1.*TOML\s+1\.0`, 1},
 		"placeholder":          {"restate.toml", name + "force-node-id = ${ID}\n", `restate.toml:2:1`, 1},
 		"large configuration":  {"restate.toml", name + padding, `limit\s+of\s+4\s+MiB`, 3},
-		"many settings":        {"restate.toml", name + strings.Repeat("[[a]]\n", 5000), `limit\s+of\s+8192`, 3},
+		"many settings":        {"restate.toml", name + strings.Repeat("[[a]]\n", 5000), `limit\s+of\s+8,192`, 3},
 		"tab":                  {"compose.yaml", compose + "\tports: []\n", `compose.yaml:5:1`, 3},
 		"unknown alias":        {"compose.yaml", compose + "    environment: *shared\n", `compose.yaml:5:1`, 3},
 		"override":             {"compose.override.yaml", "services:\n  restate:\n    ports: [\n", `override.yaml:3:1`, 3},

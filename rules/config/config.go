@@ -291,7 +291,7 @@ const (
 func validatePattern(pattern string) error {
 	switch {
 	case len(pattern) > maxPatternBytes:
-		return fmt.Errorf("it is longer than %d bytes", maxPatternBytes)
+		return fmt.Errorf("it is longer than %s", wording.Count(maxPatternBytes, "byte"))
 	case strings.Count(pattern, "{") > maxPatternBracePairs:
 		return fmt.Errorf("it has more than %d pairs of braces", maxPatternBracePairs)
 	case !doublestar.ValidatePattern(pattern):

@@ -317,10 +317,10 @@ func TestParse_CountsProblemsBeyondTheLimit(t *testing.T) {
 func TestParse_RejectsMalformedFiles(t *testing.T) {
 	for _, test := range []struct{ name, text, want string }{
 		{"invalid UTF-8", "version: 1 # \xff", "is not valid UTF-8"},
-		{"too large", strings.Repeat("#\n", 200<<10), "is larger than"},
+		{"too large", strings.Repeat("#\n", 600<<10), "is larger than"},
 		{"null", "null\n", "null was used"},
 		{"empty", "", "is empty"},
-		{"deep nesting", strings.Repeat("[", 50<<10), "nested too deeply"},
+		{"deep nesting", strings.Repeat("[", 50<<10), "100 levels"},
 		{"merge conflict", "version: 1\n<<<<<<< HEAD\nrebuilt: [ci]\n=======\n>>>>>>> theirs\n", "merge conflict marker"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

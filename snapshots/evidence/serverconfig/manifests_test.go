@@ -79,7 +79,7 @@ func TestParseManifest_ComposeKeyMustBelongToAService(t *testing.T) {
 		"key of a service":   {"services:\n  app:\n    volumes: [./src:/src]\n", nil},
 		"override file":      {"# override\n---\nservices:\n  app:\n    ports: !reset []\n", nil},
 		"merged key":         {"x-app: &app\n  build: .\nservices:\n  app:\n    <<: *app\n", nil},
-		"many services":      {"services:\n" + strings.Repeat("  app:\n    image: app\n", maxKeys), nil},
+		"many services":      {"services:\n" + strings.Repeat("  app:\n    image: app\n", 10_001), nil},
 		"in another section": {"services:\n  app: 1\nbackup:\n  volumes: [a]\n", ErrNotManifest},
 		"one level too high": {"services:\n  volumes: [a]\n", ErrNotManifest},
 		"one level too deep": {"services:\n  app:\n    backup:\n      volumes: [a]\n", ErrNotManifest},
@@ -168,6 +168,7 @@ func TestParseManifest_BoundsRepeatedReferences(t *testing.T) {
 
 // Bracket depth is counted across lines, but not inside comments and strings.
 func TestParseYAML_RejectsDeepBrackets(t *testing.T) {
+	const maxNesting = 100
 	for file, want := range map[string]bool{
 		"a: " + strings.Repeat("[\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):         false,
 		"a: " + strings.Repeat("[ # ]\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):     false,
@@ -176,7 +177,7 @@ func TestParseYAML_RejectsDeepBrackets(t *testing.T) {
 		"a: [\n" + strings.Repeat("[x],\n", 10*maxNesting) + "]\n":                                true,
 		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*maxNesting) + strings.Repeat("# [\n", 200): true,
 	} {
-		if _, err := parseYAML([]byte(file), 0, len(file)); (err == nil) != want {
+		if _, err := parseYAML([]byte(file), 0, len(file), new(int)); (err == nil) != want {
 			t.Errorf("parseYAML(%.20q) returned the error %v, want success: %t", file, err, want)
 		}
 	}

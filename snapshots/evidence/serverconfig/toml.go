@@ -7,6 +7,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
@@ -27,8 +28,8 @@ func decodeTOML(content []byte) (table map[string]any, err error) {
 		tokens += bytes.Count(content, []byte(symbol))
 	}
 	if tokens > maxKeyTokens {
-		return nil, text.Unsupportedf("exceeds the limit of %d keys, tables and dots for a server configuration",
-			maxKeyTokens)
+		return nil, text.Unsupportedf("exceeds the limit of %s keys, tables and dots for a server configuration",
+			wording.GroupDigits(maxKeyTokens))
 	}
 	err = toml.Unmarshal(content, &table)
 	if err == nil {

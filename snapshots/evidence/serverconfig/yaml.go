@@ -14,25 +14,22 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/text"
 )
 
-// Limits on a YAML document. The parser's running time is quadratic in the number of keys. The text
-// of a scalar counts only toward the size and the weight.
+// Limits on a manifest, beside those of safefile.ExceededYAMLLimit.
 const (
-	maxFileSize     = 4 << 20
-	maxKeys         = 10_000
-	maxNesting      = 100 // collections that begin on one line, or brackets open at once
-	maxMergedFields = 20_000
-	maxWeight       = maxFileSize // see yamlValue.weight
+	maxFileSize = 4 << 20
+	maxWeight   = 4 << 20 // that the aliases of a file may add; see yamlValue.weight
+	maxServers  = 1000    // each is compared with every volume and Service
 )
 
-// The errors for YAML that exceeds a limit.
+// The errors for a manifest that exceeds a limit.
 var (
-	errTooLarge    = exceededLimit("4 MiB for a manifest")
-	errTooManyKeys = exceededLimit("10,000 keys in a YAML document")
-	errTooDeep     = exceededLimit("100 levels of YAML")
-	errTooHeavy    = exceededLimit("4 MiB for YAML with its aliases expanded, counting 200 bytes for each value")
+	errTooLarge       = exceededLimit("4 MiB for a manifest")
+	errTooManyServers = exceededLimit("1,000 definitions of servers in a manifest")
+	errTooHeavy       = exceededLimit("4 MiB for what YAML aliases add, counting 200 bytes for each value")
 )
 
 func exceededLimit(limit string) error {
@@ -143,8 +140,8 @@ func (v *yamlValue) appendJSON(out []byte) []byte {
 }
 
 // parseYAML parses the YAML document file[start:end]. The error is ErrTemplate,
-// a *SyntaxError or an exceeded limit.
-func parseYAML(file []byte, start, end int) (root *yamlValue, err error) {
+// a *SyntaxError or an exceeded limit. It adds the weight of the document's aliases to aliasWeight.
+func parseYAML(file []byte, start, end int, aliasWeight *int) (root *yamlValue, err error) {
 	document := file[start:end]
 	syntaxError := func(line int, problem string) *SyntaxError {
 		return newSyntaxError(file, bytes.Count(file[:start], []byte("\n"))+line, "not valid YAML: "+problem)
@@ -155,11 +152,8 @@ func parseYAML(file []byte, start, end int) (root *yamlValue, err error) {
 		}
 	}()
 	tokens := lexer.Tokenize(strings.ReplaceAll(string(document), "\r\n", "\n"))
-	keys, nesting := measureTokens(tokens)
-	if keys > maxKeys {
-		return nil, errTooManyKeys
-	} else if nesting > maxNesting {
-		return nil, errTooDeep
+	if limit, _ := safefile.ExceededYAMLLimit(tokens); limit != "" {
+		return nil, exceededLimit(limit)
 	}
 	parsed, err := parser.Parse(tokens, 0)
 	if mistake, ok := errors.AsType[yaml.Error](err); ok {
@@ -172,7 +166,7 @@ func parseYAML(file []byte, start, end int) (root *yamlValue, err error) {
 	if err != nil || hasTemplateTokens(tokens, false) {
 		return nil, ErrTemplate
 	}
-	builder := &yamlBuilder{anchors: make(map[string]*yamlValue)}
+	builder := &yamlBuilder{anchors: make(map[string]*yamlValue), aliasWeight: aliasWeight}
 	offset := int64(start)
 	for line := range bytes.Lines(document) {
 		builder.lineOffsets = append(builder.lineOffsets, offset)
@@ -182,7 +176,7 @@ func parseYAML(file []byte, start, end int) (root *yamlValue, err error) {
 	root = builder.buildValue(parsed.Docs[0].Body)
 	if builder.unknownAliasLine > 0 {
 		return nil, syntaxError(builder.unknownAliasLine, "an alias has no anchor above it")
-	} else if root.weight() > maxWeight {
+	} else if *aliasWeight > maxWeight {
 		return nil, errTooHeavy
 	}
 	return root, nil
@@ -201,42 +195,16 @@ func hasTemplateTokens(tokens token.Tokens, inPlainText bool) bool {
 	})
 }
 
-// measureTokens returns the number of keys, and an upper bound on the number of collections that
-// begin on one line or whose brackets are open at once.
-func measureTokens(tokens token.Tokens) (keys, nesting int) {
-	lists, mappings, line, onLine := 0, 0, 0, 0
-	for _, t := range tokens {
-		if t.Position.Line != line {
-			line, onLine = t.Position.Line, 0
-		}
-		switch t.Type {
-		case token.SequenceStartType:
-			lists++
-		case token.SequenceEndType:
-			lists = max(lists-1, 0)
-		case token.MappingStartType:
-			mappings++
-		case token.MappingEndType:
-			mappings = max(mappings-1, 0)
-		case token.MappingValueType:
-			keys++
-			fallthrough
-		case token.SequenceEntryType, token.MappingKeyType:
-			if lists+mappings == 0 { // inside brackets, these do not nest
-				onLine++
-			}
-		}
-		nesting = max(nesting, lists+mappings, onLine)
-	}
-	return keys, nesting
-}
-
 // A yamlBuilder converts the parser's syntax tree into yamlValues.
 type yamlBuilder struct {
 	lineOffsets, textOffsets []int64 // byte offset of each line, before and after its indentation
 	anchors                  map[string]*yamlValue
-	mergedFields             int
-	unknownAliasLine         int // the first line with an alias that has no anchor, or 0
+	aliasWeight              *int // saturates just above maxWeight
+	unknownAliasLine         int  // the first line with an alias that has no anchor, or 0
+}
+
+func (b *yamlBuilder) chargeAlias(weight int) {
+	*b.aliasWeight = min(*b.aliasWeight+weight, maxWeight+1)
 }
 
 func (b *yamlBuilder) offsetOf(line, column int) int64 {
@@ -259,6 +227,7 @@ func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 		if !isDefined {
 			b.unknownAliasLine = cmp.Or(b.unknownAliasLine, node.Start.Position.Line)
 		}
+		b.chargeAlias(v.weight())
 		return v
 	case *ast.TagNode:
 		return b.buildValue(node.Value)
@@ -314,8 +283,7 @@ func (b *yamlBuilder) buildMapping(entries []*ast.MappingValueNode) *yamlValue {
 func (b *yamlBuilder) addMergedFields(mapping *yamlValue, merged []*yamlValue) {
 	for _, other := range merged {
 		for _, f := range other.fields {
-			b.mergedFields++
-			if b.mergedFields > maxMergedFields {
+			if b.chargeAlias(len(mapping.fields) / 10); *b.aliasWeight > maxWeight { // for the search below
 				return
 			}
 			if !slices.ContainsFunc(mapping.fields, func(nearer yamlField) bool { return nearer.name == f.name }) {
