@@ -85,7 +85,7 @@ func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, k
 		}
 		rewritten, err := r.redactFile(file)
 		if r.work > maxWork {
-			err = errors.New("the capture is too large to redact; remove files that are not needed")
+			err = errors.New("the capture exceeds the limit of 12 million values to redact: remove unneeded files")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", text.Untrusted(file.Name), err)

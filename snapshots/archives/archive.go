@@ -58,6 +58,10 @@ func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget,
 	err := a.walkMembers(kind, func(header memberHeader, body io.Reader) error {
 		return a.readMember(header, body, kept)
 	})
+	if errors.Is(err, errTooManyMembers) { // checking the first files would delay the refusal by minutes
+		clear(a.nodes["."].children)
+		a.nodes, a.readErrors = map[string]*memberNode{".": a.nodes["."]}, nil
+	}
 	if err != nil {
 		a.addReadError(".", describeError(err))
 	}
@@ -112,7 +116,7 @@ func (a *archive) addMember(header memberHeader, node *memberNode, damage error)
 	name := cleanMemberName(header.name)
 	switch {
 	case len(header.name) > maxNameLength:
-		a.addReadError(".", fmt.Errorf("skipped a member whose name is longer than %d bytes: %q", maxNameLength,
+		a.addReadError(".", fmt.Errorf("skipped a member whose name is longer than 1,024 bytes: %q",
 			text.Truncate(header.name, 80)))
 		return nil
 	case node.mode.IsDir():

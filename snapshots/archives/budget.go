@@ -10,7 +10,7 @@ const (
 	baseSizeLimit       int64 = 512 << 10 // extracted bytes allowed for an archive of up to 1 KiB
 	largeSizeLimit      int64 = 1 << 30   // extracted bytes allowed for a large archive
 	maxCompressionRatio int64 = 50        // raises largeSizeLimit for very large archives
-	maxMembers          int64 = 100_000   // files and directories per archive
+	maxMembers          int64 = 500_000   // files and directories per archive
 	// extracted bytes per compressed byte beyond 1 KiB, up to largeSizeLimit
 	maxSmallArchiveRatio int64 = 4 << 10
 	// reserveSize is the number of further bytes that the members of any archive may take together.

@@ -223,10 +223,10 @@ func TestFS_LimitsMemberCount(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tree := newLimitedFS(packed, 1<<30, 20)
-			if got := len(readAllFiles(t, tree)); got > 20 {
-				t.Errorf("read %d files, want at most 20", got)
+			if got := len(readAllFiles(t, tree)); got > 0 {
+				t.Errorf("read %d files, want none", got)
 			}
-			const want = "x: the archive has more than 100,000 files: the rest was not read"
+			const want = "x: the archive has more than 500,000 files: extract it first"
 			if got := formatReadErrors(tree); got != want {
 				t.Errorf("ReadErrors() = %q, want %q", got, want)
 			}
@@ -404,7 +404,7 @@ func TestFS_RejectsHugeWindowOfTinyFile(t *testing.T) {
 	if got := readAllFiles(t, tree)["x"]; got != "" {
 		t.Errorf("read %d bytes, want none", len(got))
 	}
-	const want = "x: decompression needs too much memory: extract the archive first"
+	const want = "x: decompression needs a window above the limit of 128 MiB, or less for a small archive: extract the archive first"
 	if got := formatReadErrors(tree); got != want {
 		t.Errorf("ReadErrors() = %q, want %q", got, want)
 	}

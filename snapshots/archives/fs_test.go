@@ -293,7 +293,7 @@ func TestFS_LimitsNestingDepth(t *testing.T) {
 		"first.tar/second.zip/third.gz": string(third),
 		"g.gz.gz":                       string(makeGzip(t, third)),
 	})
-	want := "first.tar/second.zip/third.gz: archives nested three levels deep are not opened"
+	want := "first.tar/second.zip/third.gz: not opened, because the limit is 2 levels of archives"
 	if got := formatReadErrors(tree); got != want {
 		t.Errorf("ReadErrors() = %q, want %q", got, want)
 	}
@@ -340,7 +340,7 @@ func TestFS_SanitizesMemberNames(t *testing.T) {
 	tree := newTestFS(map[string][]byte{"t": makeTarWithHeaders(t, content, headers...), "z": makeZip(t, zip.Deflate, zipped)})
 	checkFiles(t, readAllFiles(t, tree), want)
 	for _, dir := range []string{"t", "z"} {
-		for _, reason := range []string{"skipped a member whose name is longer than 1024 bytes", "skipped a member without a name"} {
+		for _, reason := range []string{"skipped a member whose name is longer than 1,024 bytes", "skipped a member without a name"} {
 			if got := formatReadErrors(tree); !strings.Contains(got, dir+": "+reason+": ") {
 				t.Errorf("problem %q is not reported for %s:\n%.300s", reason, dir, got)
 			}

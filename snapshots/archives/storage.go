@@ -71,7 +71,7 @@ func (s *storage) add(source io.Reader) (content, error) {
 	}
 	ended, err = fill(buffer, source, maxMemoryWithoutFile-s.memoryBytes)
 	if !ended {
-		err = noRoomError(s.fileErr)
+		err = noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", text.UnwrapPathError(s.fileErr)))
 	}
 	return s.keepInMemory(buffer), err
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"io"
 	"slices"
 	"strconv"
 
@@ -74,19 +75,35 @@ func (d *Document) Text() ([]byte, error) {
 // document equals an unmasked one of the same version.
 func (d *Document) FindDifferent(others ...*Document) []*Document {
 	want, err := d.contentHashes()
-	if err != nil || !d.Complete {
+	raw, textErr := d.Text()
+	if err != nil || textErr != nil || !d.Complete {
 		return slices.Clone(others)
 	}
 	return lists.Filter(others, func(other *Document) bool {
 		if !other.Complete || other.Kind != d.Kind || other.Version != d.Version {
 			return true
 		}
-		if other.IsMasked() != d.IsMasked() {
+		if other.IsMasked() != d.IsMasked() || other.hasText(raw) {
 			return false
 		}
 		got, err := other.contentHashes()
 		return err != nil || !slices.Equal(got, want)
 	})
+}
+
+// hasText reports whether the document's JSON is exactly raw. It is much cheaper than contentHashes.
+func (d *Document) hasText(raw []byte) bool {
+	if d.Size != int64(len(raw)) {
+		return false
+	}
+	f, err := d.Source.Open(d.Offset)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	own := make([]byte, len(raw))
+	_, err = io.ReadFull(f, own)
+	return err == nil && bytes.Equal(own, raw)
 }
 
 // contentHashes returns the sorted hashes of the document's top-level fields. Each element of an

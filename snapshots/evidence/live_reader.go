@@ -19,6 +19,8 @@ import (
 // maxRows limits the rows kept from all SQL tables together. Restate has at most 65,536 partitions.
 const maxRows = 1 << 18
 
+const reasonTooManyRows = "the tables have more than 262,144 rows"
+
 // maxRowErrors limits how many damaged rows of a table are reported individually.
 const maxRowErrors = 10
 
@@ -172,7 +174,7 @@ func (r *resultReader) addRow(result *queryResult, start int64) (current *queryR
 	r.cells.document = result.Document
 	r.cells.Columns = table.columns
 	if r.live.rowCount() >= maxRows {
-		r.cells.addError(fmt.Sprintf("the tables have more than %d rows", maxRows))
+		r.cells.addError(reasonTooManyRows)
 	} else if !table.add(r.live, &r.cells) {
 		r.cells.addError("the row has no valid id")
 	}

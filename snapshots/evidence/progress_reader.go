@@ -43,7 +43,7 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	}
 	sample := l.progress.sample(observer, text.Uint[uint64](row.Cell("sample")))
 	if sample == nil {
-		row.addError("there are too many progress samples")
+		row.addError("the progress samples exceed the limit of 16 samples from each of 16 nodes")
 		return true
 	}
 	l.progress.rowCount++

@@ -96,12 +96,18 @@ func detectOwnOutput(file *inputFile) decoder {
 
 // detectCaptureRecord detects the file in which the capture script records its requests.
 func detectCaptureRecord(file *inputFile) decoder {
-	if file.Size > maxAuxiliaryFileSize || !isCaptureRecord(file.scanner.Lookahead(shortSniffSize)) {
+	if !isCaptureRecord(file.scanner.Lookahead(shortSniffSize)) {
 		return nil
 	}
-	whole := file.content(maxAuxiliaryFileSize)
+	hasRecordName := path.Base(string(file.Name)) == documents.CaptureRecordFile
+	if !hasRecordName && file.Size > maxAuxiliaryFileSize {
+		return nil
+	} else if file.Size > MaxTextSize {
+		return rejectFile(file, "exceeds the limit of 64 MiB for the record of a capture")
+	}
+	whole := file.content(MaxTextSize)
 	record, observations := parseCaptureRecord(file.Source, whole)
-	if record == nil && path.Base(string(file.Name)) == documents.CaptureRecordFile && !gjson.ValidBytes(whole) {
+	if record == nil && hasRecordName && !gjson.ValidBytes(whole) {
 		return rejectFile(file, reasonNotJSON)
 	}
 	if record == nil {
@@ -216,12 +222,12 @@ func detectListing(file *inputFile) decoder {
 			file.addContent(contentDataDirListing)
 			capture.Listings = append(capture.Listings, listing)
 		}
-		if document, ok := repository.ReadListing(file.scanner, file.Source, capture.ensureRepository); ok {
+		if document, err := repository.ReadListing(file.scanner, file.Source, capture.ensureRepository); document != nil {
 			file.addContent(snapshots.Content(document.Kind))
 			capture.Documents = append(capture.Documents, document)
 			file.isRepositoryListing = true
-			if !document.Complete {
-				r.addDocumentGap(document, file, "a part of the listing cannot be read")
+			if err != nil {
+				r.addDocumentGap(document, file, err.Error())
 			}
 		}
 	})

@@ -76,7 +76,9 @@ func detectDeployment(file *inputFile) decoder {
 	isJSON := file.isJSON() && !file.startsWithMarkup()
 	mayBeManifest := file.named || hasConfigExtension(name)
 	mayBeTemplate := documents.IsYAML(strings.TrimSuffix(name, path.Ext(name))) // such as compose.yaml.j2
-	if !mayBeManifest && !mayBeTemplate || file.Size > maxAuxiliaryFileSize && (isJSON || !documents.IsYAML(name)) {
+	isObject := func() bool { return bytes.Contains(file.scanner.Lookahead(shortSniffSize), []byte(`"apiVersion"`)) }
+	if !mayBeManifest && !mayBeTemplate ||
+		file.Size > maxAuxiliaryFileSize && (isJSON || !documents.IsYAML(name)) && !(isJSON && isObject()) {
 		return nil
 	}
 	whole := file.settingsText()
@@ -86,7 +88,7 @@ func detectDeployment(file *inputFile) decoder {
 	servers, err := serverconfig.ParseManifest(file.Source, whole)
 	isTemplate := errors.Is(err, serverconfig.ErrTemplate)
 	_, isSyntax := errors.AsType[*serverconfig.SyntaxError](err)
-	isBrokenObject := isSyntax && bytes.Contains(file.scanner.Lookahead(shortSniffSize), []byte(`"apiVersion"`))
+	isBrokenObject := (isSyntax || errors.Is(err, errors.ErrUnsupported)) && isObject()
 	if errors.Is(err, serverconfig.ErrNotManifest) || isJSON && len(servers) == 0 && !isBrokenObject ||
 		!mayBeManifest && !isTemplate {
 		return nil

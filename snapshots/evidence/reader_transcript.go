@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
@@ -34,8 +35,8 @@ type transcript struct {
 	values   []pastedValue
 	tables   []*pasted.Table
 	warnings []Observation
-	// tooLarge is set if the text exceeds a limit, so that some output may be missing.
-	tooLarge bool
+	// exceededLimit names a limit that the text exceeds, so that some output may be missing.
+	exceededLimit string
 	// isAlteredArchive is set if a file that should contain a document is a corrupted archive instead.
 	// See archives.IsAltered.
 	isAlteredArchive bool
@@ -87,7 +88,7 @@ func searchText(file *inputFile, from int64) *transcript {
 		limit = MaxTextSize
 	}
 	if file.Size > limit {
-		found.tooLarge = true
+		found.exceededLimit = fmt.Sprint(limit>>20, " MiB")
 		return found
 	}
 	content := file.content(MaxTextSize)
@@ -121,7 +122,9 @@ func isSavedOutput(content []byte) bool {
 func (t *transcript) addTables(source *text.Source, content []byte, from int) {
 	tables, complete := pasted.ReadTables(source, content, from)
 	t.tables = append(t.tables, tables...)
-	t.tooLarge = t.tooLarge || !complete
+	if !complete {
+		t.exceededLimit = wording.Count(pasted.MaxCellLines, "table cell")
+	}
 	for line := range bytes.Lines(content[from:]) {
 		if bytes.HasPrefix(line, []byte(partialResultsPrefix)) && len(t.warnings) < text.MaxElements {
 			t.warnings = append(t.warnings, parsePartialResults(source, int64(from), string(line))...)
@@ -148,8 +151,8 @@ func (t *transcript) addValues(source *text.Source, content []byte, from, depth 
 	for span := range pasted.JSONValues(content, from) {
 		found := pastedValue{source: source, content: content[:span.End], start: span.Start}
 		switch value := content[span.Start:span.End]; {
-		case len(t.values) == text.MaxElements:
-			t.tooLarge = true
+		case len(t.values) == maxDocuments:
+			t.exceededLimit = wording.Count(maxDocuments, "document")
 			return
 		case string(value) == "null" || string(value) == "[]":
 			if hasPrompt() {
@@ -176,7 +179,7 @@ func (t *transcript) addValues(source *text.Source, content []byte, from, depth 
 // own.
 func (t *transcript) searchString(source *text.Source, quoted []byte, offset, depth int) {
 	if t.wrappedTexts == maxWrappedTexts {
-		t.tooLarge = true
+		t.exceededLimit = wording.Count(maxWrappedTexts, "output") + " in JSON strings"
 		return
 	}
 	if !bytes.Contains(quoted, []byte(`\n`)) && !bytes.Contains(quoted, []byte(`{\"`)) {
@@ -254,16 +257,20 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 	if found.isAlteredArchive {
 		r.metadata.AddGap(file.newGap(archives.ErrAltered.Error()).WithHint())
 	}
-	if found.tooLarge {
-		gap := file.newGap("too large for pasted text: export each document to a file of its own")
+	if found.exceededLimit != "" {
+		gap := file.newGap(pastedLimitReason(found.exceededLimit))
 		gap.Cause = documents.Unsupported
 		r.metadata.AddGap(gap)
 	}
 }
 
+func pastedLimitReason(limit string) string {
+	return "exceeds the limit of " + limit + " for pasted text: export each document to a file of its own"
+}
+
 // addPastedTables adds the restatectl tables in the given transcript to the capture: their nodes
 // and loglets to Capture.Pasted, and their liveness observations to Capture.Observations. It sets
-// found.tooLarge if there are more nodes or loglets than can be kept.
+// found.exceededLimit if there are more nodes or loglets than can be kept.
 func (r *Reader) addPastedTables(file *inputFile, found *transcript) {
 	capture := r.capture
 	documentBySource := make(map[*text.Source]*documents.Document)
@@ -274,7 +281,7 @@ func (r *Reader) addPastedTables(file *inputFile, found *transcript) {
 		wasTruncated := capture.Pasted.Truncated
 		capture.Pasted.Add(table)
 		if capture.Pasted.Truncated && !wasTruncated {
-			found.tooLarge = true
+			found.exceededLimit = wording.Count(pasted.MaxEntries, "segment") + " or nodes"
 		}
 		document := cmp.Or(documentBySource[table.Source], newStatusDocument(table.Source))
 		documentBySource[table.Source] = document

@@ -269,7 +269,7 @@ func (r *resultReader) addClusterState(encoded []byte, at int64) {
 			ID:     cluster.NodeID(entry.Number(mapKeyField)),
 		}
 		if r.live.rowCount() >= maxRows {
-			result.addError("the cluster state has too many nodes")
+			result.addError(reasonTooManyRows)
 			break
 		}
 		switch {
@@ -305,7 +305,7 @@ func (r *resultReader) addProcessorStatuses(node NodeStatus, entries []wire.Mess
 		result := r.resultFor(tableOfKind(documents.LiveProcessors), node.offset)
 		status := entry.Message(mapValueField)
 		if r.live.rowCount() >= maxRows {
-			result.addError("the cluster state has too many partitions")
+			result.addError(reasonTooManyRows)
 			return
 		}
 		reported := decodeTimestamp(status.Message(updatedAtField))

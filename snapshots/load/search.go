@@ -374,6 +374,10 @@ func (s *search) findUnreadable() (found []unreadablePath) {
 		found = append(found, s.findUnreadableFiles(dir)...)
 		return true
 	})
+	// If an archive was cut at a limit, that comes first. Without a capture, nothing else would name it.
+	if len(found) > 0 && errors.Is(s.root.damage, errors.ErrUnsupported) && !s.root.isTaken && !s.root.hasTakenFile() {
+		found = slices.Insert(found, 0, unreadablePath{path: s.root.dir, err: s.root.damage})
+	}
 	return found
 }
 

@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/archives"
 )
 
@@ -43,7 +44,7 @@ func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
 		s.chunks, s.size = append(s.chunks, chunk), s.size+int64(n)
 	}
 	if err == nil && s.size > limit {
-		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", limit>>20)
+		err = fmt.Errorf("%w: save the input to a file and pass its path", safefile.TooLargeError(limit))
 	}
 	return s, err
 }

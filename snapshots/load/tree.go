@@ -26,9 +26,9 @@ const (
 )
 
 var (
-	errTooLarge     = errors.New("too large to search: move any evidence in it into the capture's directory")
-	errManyExports  = errors.New("too large to search, and seems to contain other captures")
-	errLinkTooLarge = errors.New("a symbolic link to more files than are searched: pass it as an argument of its own")
+	errTooLarge     = errors.New("too large to search (over 1,000 files): move any evidence in it into the capture's directory")
+	errManyExports  = errors.New("too large to search (over 1,000 files), and seems to contain other captures")
+	errLinkTooLarge = errors.New("symbolic links lead to more than 20,000 files: pass this one as an argument")
 )
 
 // A file is a file that a search has listed.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"restate-lint/internal/wording"
 	"strconv"
 	"strings"
 
@@ -29,7 +30,7 @@ var (
 	ErrTruncated = errors.New("truncated in the middle of a value")
 	errTooDeep   = errors.New("nested deeper than " + strconv.Itoa(maxDepth) + " levels")
 	errTooLarge  = Unsupportedf("a single value is larger than 64 MiB")
-	ErrTooMany   = Unsupportedf("a list or an object has more than %d elements", MaxElements)
+	ErrTooMany   = Unsupportedf("a list or an object has more than %s", wording.Count(MaxElements, "element"))
 )
 
 // A SyntaxError reports invalid JSON at a byte offset of the source.

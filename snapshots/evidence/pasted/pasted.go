@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// maxEntries limits both the loglets and the nodes that an Output keeps.
-const maxEntries = 1 << 14
+// MaxEntries limits both the loglets and the nodes that an Output keeps.
+const MaxEntries = 1 << 16
 
 // A Node is a registered node that a table lists.
 type Node struct {
@@ -166,7 +166,7 @@ func (o *Output) addNodes(table *Table) {
 	for _, row := range table.Rows {
 		name, _, _ := strings.Cut(row.Cell("NODE", "NODE-ID", "PLAIN_NODE_ID"), ":")
 		id, err := cluster.ParseNodeID(name)
-		if full := len(o.nodes) == maxEntries; err != nil || full {
+		if full := len(o.nodes) == MaxEntries; err != nil || full {
 			hasAll = false
 			o.Truncated = o.Truncated || full
 			continue
@@ -198,7 +198,7 @@ func (o *Output) addNode(id cluster.NodeID, table *Table, row Row) {
 func (o *Output) addAbsent(name string, presence snapshots.Presence) {
 	switch id, err := cluster.ParseNodeID(name); {
 	case err != nil || o.absent[id] == snapshots.Removed:
-	case len(o.absent) == maxEntries:
+	case len(o.absent) == MaxEntries:
 		o.Truncated = true
 	default:
 		o.absent[id] = presence
@@ -226,7 +226,7 @@ func (o *Output) addLogletRow(table *Table, row Row) {
 	id := loglet.ID
 	o.addIneffective(loglet.Nodeset, parseNodeset(row.compactCell("EFF-NODESET")))
 	showsChain := table.Command == LogsDescribeExtra || table.Command == SQLLogs
-	if showsChain && err == nil && len(o.hasChain) < maxEntries {
+	if showsChain && err == nil && len(o.hasChain) < MaxEntries {
 		o.hasChain[id.Log()] = true
 	}
 	switch known := o.loglets[id]; {
@@ -234,7 +234,7 @@ func (o *Output) addLogletRow(table *Table, row Row) {
 		o.LacksNodesets = true
 	case known != nil: // a nodeset never changes
 		known.Sealed = known.Sealed || loglet.Sealed
-	case len(o.loglets) == maxEntries:
+	case len(o.loglets) == MaxEntries:
 		o.Truncated = true
 	default:
 		o.loglets[id] = loglet
@@ -269,7 +269,7 @@ func parseLoglet(table *Table, row Row) (*snapshots.Loglet, error) {
 // not show that column, the second argument is nil and nothing is recorded.
 func (o *Output) addIneffective(nodeset, effective []cluster.NodeID) {
 	for _, id := range nodeset {
-		if effective != nil && !slices.Contains(effective, id) && len(o.ineffective) < maxEntries {
+		if effective != nil && !slices.Contains(effective, id) && len(o.ineffective) < MaxEntries {
 			o.ineffective[id] = true
 		}
 	}

@@ -117,28 +117,28 @@ func TestOutput_ProvesOnlyWhatTheTextShows(t *testing.T) {
 
 func TestOutput_BoundsLoglets(t *testing.T) {
 	var rows strings.Builder
-	for i := range maxEntries + 1 {
+	for i := range MaxEntries + 1 {
 		fmt.Fprintf(&rows, "%d 1 replicated %[1]d_0 {node: 1} N1:1 [N1]\n", i)
 	}
 	output := parse("L-ID FROM KIND LOGLET-ID REPLICATION SEQUENCER NODESET\n" + rows.String())
 	if !output.Truncated {
 		t.Error("Truncated = false, want true")
 	}
-	if got := len(output.Loglets()); got != maxEntries {
-		t.Errorf("kept %d loglets, want %d", got, maxEntries)
+	if got := len(output.Loglets()); got != MaxEntries {
+		t.Errorf("kept %d loglets, want %d", got, MaxEntries)
 	}
 }
 
 func TestOutput_BoundsNodes(t *testing.T) {
 	var rows strings.Builder
-	for i := range maxEntries + 1 {
+	for i := range MaxEntries + 1 {
 		fmt.Fprintf(&rows, "N%d 1 a\n", i+1)
 	}
 	output := parse("Node Configuration (v1)\nNODE GEN NAME\n" + rows.String())
 	if !output.Truncated {
 		t.Error("Truncated = false, want true")
 	}
-	if got := output.Presence(maxEntries + 1); got != snapshots.Unverified {
+	if got := output.Presence(MaxEntries + 1); got != snapshots.Unverified {
 		t.Errorf("the dropped node is %s, want %s", got, snapshots.Unverified)
 	}
 }

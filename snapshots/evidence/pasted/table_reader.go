@@ -14,13 +14,13 @@ import (
 const (
 	// maxColumns limits the columns of a table. restatectl's widest table has about 20.
 	maxColumns = 64
-	// maxCellLines limits the lines of all cells of all tables in one text.
-	maxCellLines = 1 << 19
+	// MaxCellLines limits the lines of all cells of all tables in one text.
+	MaxCellLines = 1 << 19
 )
 
 // ReadTables returns the tables of restatectl in content, which is the text of source. The search
 // starts at the given byte offset. The tables may be plain or have borders, and their cells may be
-// wrapped. complete is false if reading stopped early at the limit maxCellLines.
+// wrapped. complete is false if reading stopped early at the limit MaxCellLines.
 func ReadTables(source *text.Source, content []byte, from int) (tables []*Table, complete bool) {
 	if !mayHaveTable(content[from:]) {
 		return nil, true
@@ -28,7 +28,7 @@ func ReadTables(source *text.Source, content []byte, from int) (tables []*Table,
 	reader := &tableReader{source: source, isCounted: make(map[*Table]bool)}
 	offset := from
 	for line := range bytes.Lines(content[from:]) {
-		if reader.cellLines > maxCellLines {
+		if reader.cellLines > MaxCellLines {
 			reader.markPartial()
 			break
 		}

@@ -75,7 +75,8 @@ var (
 	errPartialListing = errors.New("the listing is only one page of a longer one: list the whole repository")
 	errFailedListing  = errors.New("the listing reports an error, so it may lack files")
 	errVersionListing = errors.New("the listing includes deleted objects: list the repository without versions")
-	errLongListing    = fmt.Errorf("the listing has more than %d entries", maxListingLines)
+	errLongListing    = errors.New("the listing has more than 8,388,608 entries")
+	errBinaryListing  = errors.New("a part of the listing cannot be read")
 	errNotListing     = errors.New("the listing has a value that is not an object")
 )
 
@@ -109,7 +110,7 @@ type jsonListing struct {
 }
 
 func (l *jsonListing) readArray() error {
-	return l.scanner.EachElement('[', maxListingLines, func(int) error { return l.readObject(false) })
+	return l.scanner.EachElement('[', maxListingLines+1, func(int) error { return l.readObject(false) })
 }
 
 // readObject reads the entry of one file or directory. If outermost is set, the object may instead

@@ -51,25 +51,28 @@ const maxListingLines = 1 << 23
 //
 // The source counts as a listing if at least half of its first lines name repository files, not
 // counting lines with keys of the metadata store. This excludes server logs. If the source is not a
-// listing, ok is false, nothing is consumed, and the last argument is not called.
+// listing, the document is nil, nothing is consumed, and the last argument is not called. The error
+// says why a document is incomplete.
 func ReadListing(
 	scanner *text.Scanner, source *text.Source, repository func() *Repository,
-) (document *documents.Document, ok bool) {
+) (document *documents.Document, err error) {
 	if !isTextListing(ListingHead(scanner.Lookahead)) {
-		return nil, false
+		return nil, nil
 	}
 	document = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
 	into := repository()
 	for lines := 0; ; lines++ {
 		line := scanner.ReadLine()
 		if len(line) == 0 {
-			return document, true
+			return document, err
 		}
 		if lines == maxListingLines {
 			document.Complete = false
-			return document, true
+			return document, errLongListing
 		}
-		document.Complete = document.Complete && utf8.Valid(line) && bytes.IndexByte(line, 0) < 0
+		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
+			document.Complete, err = false, errBinaryListing
+		}
 		if file, size, ok := parseListingLine(line); ok {
 			into.addListedFile(file, size)
 		}

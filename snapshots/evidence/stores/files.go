@@ -37,7 +37,7 @@ func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) 
 	}
 	content, err := io.ReadAll(io.LimitReader(file, maxBufferedFileBytes+1))
 	if err == nil && len(content) > maxBufferedFileBytes {
-		err = text.Unsupportedf("is too large to load from a file system that has no random access")
+		err = text.Unsupportedf("exceeds the limit of 1 GiB for a file system that has no random access")
 	}
 	if err != nil {
 		_ = file.Close() // opened read-only

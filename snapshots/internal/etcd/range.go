@@ -48,6 +48,9 @@ func (k *jsonKeyValue) revision() uint64 {
 // and size, in bytes, describe the file in the result. Malformed or omitted keys are reported in
 // Store.ReadErrors; an error means that nothing could be read.
 func ReadRangeResponse(name string, source io.Reader, size int64) (*stores.Store, error) {
+	if size > maxRangeResponseBytes {
+		return nil, text.Unsupportedf("the output of etcdctl exceeds the limit of %d GiB", maxRangeResponseBytes>>30)
+	}
 	store := &stores.Store{Kind: stores.EtcdRange, Name: name, Size: size}
 	replay := newReplayer(store)
 	var output struct {

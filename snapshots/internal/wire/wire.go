@@ -18,7 +18,7 @@ var (
 	errInvalidProtobuf = errors.New("not a protobuf message")
 	errTruncated       = errors.New("bilrost: the message ends in the middle of a field")
 	errOverflow        = errors.New("bilrost: a number has too many bits")
-	errTooManyFields   = errors.New("a message has too many fields")
+	errTooManyFields   = errors.New("a message has more than 1,048,576 fields")
 )
 
 // A Message is the decoded fields of a protobuf or Bilrost message. A message and its nested

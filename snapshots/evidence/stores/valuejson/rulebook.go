@@ -31,7 +31,7 @@ func renderRuleBook(message []byte) (*Value, error) {
 	rules := [][2]any{}
 	for pattern, content := range book.MapEntries(2) {
 		if len(rules) == maxRules {
-			return nil, errors.New("there are too many rules")
+			return nil, errors.New("there are more than 65,536 rules")
 		}
 		fields := book.ParseNested(content)
 		entry := rule{

@@ -39,6 +39,9 @@ func renderCompactSchema(compressed []byte) (*Value, error) {
 	if header.FrameContentSize > uint64(1024*len(compressed)) {
 		return nil, errOutputTooLarge
 	}
+	if header.FrameContentSize > maxSchemaBytes {
+		return nil, fmt.Errorf("the schema registry exceeds the limit of %d MiB", maxSchemaBytes>>20)
+	}
 	text, err := schemaDecoder().DecodeAll(compressed, nil)
 	if err != nil { // retry without the newline that etcdctl appends
 		text, err = schemaDecoder().DecodeAll(bytes.TrimSuffix(compressed, []byte("\n")), nil)
