@@ -3,16 +3,14 @@
 package benchmarks
 
 import (
-	"bytes"
-	"io"
-	"path/filepath"
+	"os/exec"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 	"testing/fstest"
 
-	"github.com/klauspost/compress/zstd"
-
+	"restate-lint/internal/testing/oversized"
 	"restate-lint/internal/testing/testcluster"
 )
 
@@ -34,30 +32,32 @@ func BenchmarkTenTimesTheMembers(b *testing.B) {
 	comparison{subject: check(20_000), reference: check(2_000), maxTime: 15}.run(b)
 }
 
-// BenchmarkRefusals measures input that is too large, under a limit of 4 GiB of address space.
-func BenchmarkRefusals(b *testing.B) {
-	var bomb bytes.Buffer
-	w, _ := zstd.NewWriter(&bomb)
-	for range 2 << 10 { // 2 GiB
-		_, _ = io.Copy(w, bytes.NewReader(bytes.Repeat([]byte(" "), 1<<20)))
-	}
-	_ = w.Close()
-	dir := writeCapture(b, fstest.MapFS{"nodes_config.json.zst": {Data: bomb.Bytes()}})
-	for name, script := range map[string]string{
-		"standard input": `head -c 1073741825 /dev/zero | "$0" check --no-config -`,
-		"bomb":           `"$0" check --no-config "$1"`,
-	} {
-		b.Run(name, func(b *testing.B) {
-			c := command{mayBeUnchecked, "sh", "-c", "ulimit -v 4194304; " + script, restateLint(b)[0],
-				filepath.Join(dir, "nodes_config.json.zst")}
+// BenchmarkRefusal feeds the program input just past each limit, and decompression bombs, with 4 GiB
+// of address space. Unlike the other benchmarks, it has an absolute limit on the CPU time.
+func BenchmarkRefusal(b *testing.B) {
+	const maxSeconds = 5
+	for _, input := range oversized.Inputs {
+		b.Run(input.Name, func(b *testing.B) {
+			dir, program := input.Write(b), restateLint(b, strings.Fields(input.Command)...)
 			for b.Loop() {
-				used := measure(b, c)
-				b.ReportMetric(used.seconds, "cpu-s")
-				b.ReportMetric(used.peakMB, "peak-MB")
-				if used.seconds > 5 {
-					b.Errorf("the refusal took %.1f s of processor time, want at most 5", used.seconds)
+				shell := []string{"-c", `ulimit -v 4194304 && cat "$0" | "$@"`, input.File}
+				process := exec.Command("sh", append(shell, program...)...)
+				process.Dir = dir
+				output, err := process.CombinedOutput()
+				state := process.ProcessState
+				if state == nil {
+					b.Fatal(err)
+				}
+				input.CheckRefusal(b, state.ExitCode(), string(output))
+				if strings.Contains(string(output), "goroutine ") { // the runtime exits with 2 as well
+					b.Errorf("the program crashed:\n%.500s", output)
+				}
+				seconds := (state.UserTime() + state.SystemTime()).Seconds()
+				if b.ReportMetric(seconds, "CPU-s"); seconds > maxSeconds {
+					b.Errorf("the refusal took %.1f s of CPU time, want at most %d", seconds, maxSeconds)
 				}
 			}
+			b.ReportMetric(0, "ns/op")
 		})
 	}
 }
