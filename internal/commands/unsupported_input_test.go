@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
+
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/text"
@@ -88,7 +90,7 @@ func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
 func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 	server := new(testrocksdb.MetadataServer).Bootstrap(1, 1, 1, 1, 1)
 	var packed bytes.Buffer
-	compressor := gzip.NewWriter(&packed)
+	compressor, _ := zstd.NewWriter(&packed) // only options can be invalid
 	archive := tar.NewWriter(compressor)
 	add := func(name string, content []byte) {
 		_ = archive.WriteHeader(&tar.Header{Name: name, Size: int64(len(content))}) // a buffer cannot fail
@@ -97,9 +99,9 @@ func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 	for name, file := range server.Files("n1/replicated-metadata-server") {
 		add(name, file.Data)
 	}
-	add("n1/replicated-metadata-server/000005.log", make([]byte, 1<<20))
+	add("n1/replicated-metadata-server/000005.log", make([]byte, 16<<20))
 	_, _ = archive.Close(), compressor.Close()
-	name := filepath.Join(t.TempDir(), "copy.tar.gz")
+	name := filepath.Join(t.TempDir(), "copy.tar.zst")
 	addFile(t, name, packed.Bytes())
 	for _, command := range [][]string{{"check"}, {"export", "-o", t.TempDir()}} {
 		expectRun(t, append(command, name), 3, "restate-lint's limit", "not nodes_config.json: v|raft log|whole store")
