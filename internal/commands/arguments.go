@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/hashicorp/go-multierror"
@@ -44,9 +45,11 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 		positional = expandWildcards(positional)
 	}
 	hasUnknownCommand := positional != nil && parser.command.Subcommands != nil
+	writesReports := findFlag(parser.command, "format") != nil && !isCompletion && !parser.wantsHelp
+	inv.flagErr = parser.errs.ErrorOrNil()
 	switch {
-	case parser.errs != nil:
-		return nil, parser.errs
+	case inv.flagErr != nil && !writesReports:
+		return nil, inv.flagErr
 	case isCompletion: // drop all other arguments, so that completion never runs the command
 		return append(parser.path, completionFlag), nil
 	case parser.wantsHelp && !hasUnknownCommand:
@@ -54,7 +57,7 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, parser.command.Name):
 		positional = []string{defaultCaptures}
 		// review reads the user's answers from standard input, so a pipe is expected there.
-		if isPipe(inv.Stdin) && parser.command.Name != "review" {
+		if isPipe(inv.Stdin) && parser.command.Name != "review" && inv.flagErr == nil {
 			inv.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 		}
 	}
@@ -153,6 +156,9 @@ func (p *argumentParser) parseFlag(word string) error {
 		return unknownFlagError(p.command, p.path, word)
 	case flag == nil:
 		p.errs = multierror.Append(p.errs, unknownFlagError(p.command, p.path, word))
+	case !flag.TakesValue() && hasValue && !isBoolean(value):
+		p.errs = multierror.Append(p.errs,
+			usageErrorf("invalid boolean value %q for %s%s", value, name, helpHint(Name, p.path...)))
 	case !flag.TakesValue():
 		p.recordValue(flag, cmp.Or(value, "true"))
 		p.commandsAndFlags = append(p.commandsAndFlags, word)
@@ -164,6 +170,11 @@ func (p *argumentParser) parseFlag(word string) error {
 		p.addFlag(flag, name, p.takeWord())
 	}
 	return nil
+}
+
+func isBoolean(value string) bool {
+	_, err := strconv.ParseBool(value)
+	return err == nil
 }
 
 // isFlagOfSubcommand reports whether word is a flag of any command below parent.

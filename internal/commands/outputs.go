@@ -102,7 +102,8 @@ func formatNames(formats []format.Format) []string {
 }
 
 // parseOutputs returns the outputs that --format and --output request, or nil for a command without
-// --format. Two outputs with the same destination are a usage error.
+// --format. Two outputs with the same destination are a usage error. Along with an error, it
+// returns the requested files that exist, because they may hold an earlier result.
 func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 	flag, ok := findFlag(c.Command, "format").(formatFlag)
 	if !ok {
@@ -110,15 +111,15 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 	}
 	formats := flag.formats
 	requests, err := parseOutputRequests(c, formatNames(formats))
-	if err != nil {
-		return nil, err
-	}
 	var errs *multierror.Error
 	for _, request := range requests {
 		i := slices.Index(formatNames(formats), request.format)
 		if i < 0 {
 			errs = multierror.Append(errs, invalidChoiceError("unknown format", request.format, formatNames(formats)))
-			continue
+			if !pathExists(request.file) {
+				continue
+			}
+			i = max(0, slices.Index(formatNames(formats), formatForFile(request.file)))
 		}
 		file := ""
 		if request.file != "" && request.file != "-" {
@@ -129,17 +130,22 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 			conflict := usageErrorf("%s and %s cannot both be written to %s; use --format %[2]s=FILE",
 				outputs[k].format.Name, request.format, cmp.Or(file, "standard output"))
 			errs = multierror.Append(errs, conflict)
+			continue
 		}
 		outputs = append(outputs, &output{format: formats[i], path: file})
 	}
-	return outputs, errs.ErrorOrNil()
+	if err = cmp.Or(err, errs.ErrorOrNil()); err != nil {
+		outputs = lists.Filter(outputs, func(o *output) bool { return pathExists(o.path) })
+	}
+	return outputs, err
 }
 
 // An outputRequest is a format name and a file name from the command line, not yet validated.
 type outputRequest struct{ format, file string }
 
 // parseOutputRequests combines --format and --output. A format without "=FILE" is written to the
-// --output file, if any. names lists the supported formats, the default first.
+// --output file, if any. names lists the supported formats, the default first. After an error,
+// the other requests are still returned.
 func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
 	files := lists.Filter(c.StringSlice("output"), func(file string) bool { return file != "" })
 	filesWithoutFormat := files
@@ -147,10 +153,10 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 		name, file, hasOwnFile := strings.Cut(word, "=")
 		switch {
 		case hasOwnFile && file == "":
-			return nil, usageErrorf("--format %s: the file name after = is missing", word)
+			err = cmp.Or(err, usageErrorf("--format %s: the file name after = is missing", word))
 		case !hasOwnFile && len(files) > 1:
-			return nil, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
-				word, files[0], files[1])
+			err = cmp.Or(err, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
+				word, files[0], files[1]))
 		case !hasOwnFile && len(files) == 1:
 			file = files[0]
 			filesWithoutFormat = nil
@@ -163,7 +169,7 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 	if requests == nil {
 		requests = []outputRequest{{format: names[0]}}
 	}
-	return requests, nil
+	return requests, err
 }
 
 // formatForFile returns the format that the file's extension implies, or the default format.
@@ -206,7 +212,26 @@ func (inv *invocation) openOutputs(options format.Options) error {
 // checkOutputsOutsideInputs returns a usage error for each output that would modify an input,
 // or replace other evidence.
 func (inv *invocation) checkOutputsOutsideInputs() error {
-	inputs := slices.Clip(inv.inputs)
+	inputs := inv.protectedInputs(inv.inputs)
+	var errs *multierror.Error
+	for _, out := range inv.outputs {
+		errs = multierror.Append(errs, out.checkOutside(inputs))
+	}
+	return errs.ErrorOrNil()
+}
+
+// checkOutside returns a usage error if writing o would modify one of inputs, or replace other
+// evidence.
+func (o *output) checkOutside(inputs []load.CaptureRef) error {
+	if o.path == "" {
+		return nil
+	}
+	return cmp.Or(checkReportPaths(inputs, o.path), checkNotEvidence(o.path))
+}
+
+// protectedInputs returns the given captures, and the other files that the command has read.
+func (inv *invocation) protectedInputs(captures []load.CaptureRef) []load.CaptureRef {
+	inputs := slices.Clip(captures)
 	if path := inv.String("config"); path != "" {
 		inputs = append(inputs, load.CaptureRef{Name: path, Path: resolvePath(path)})
 	}
@@ -215,13 +240,7 @@ func (inv *invocation) checkOutputsOutsideInputs() error {
 			inputs = append(inputs, load.CaptureRef{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
 		}
 	}
-	var errs *multierror.Error
-	for _, out := range inv.outputs {
-		if out.path != "" {
-			errs = multierror.Append(errs, cmp.Or(checkReportPaths(inputs, out.path), checkNotEvidence(out.path)))
-		}
-	}
-	return errs.ErrorOrNil()
+	return inputs
 }
 
 // openOutput sets the writer and the options of out, and creates its file if it has a path.

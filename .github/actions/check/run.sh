@@ -43,7 +43,13 @@ code=0
 "$RUNNER_TEMP/restate-lint/restate-lint" "${command[@]}" ${arguments[@]+"${arguments[@]}"} -- "${captures[@]}" 2>"$page.err" || code=$?
 cat "$page.err" >&2
 
-# A wrong argument or a crash leaves no report, but only an error message.
+# After a wrong argument, the reports only repeat the error message, and there is no annotation.
+if [ "$code" = 2 ] && grep -qs '^- restate-lint: nothing was checked: ' "$page"; then
+  rm -f -- "$page"
+  SARIF=
+fi
+
+# A crash leaves no report either, but only an error message.
 if [ "$code" != 0 ] && [ ! -s "$page" ]; then
   message=$(head -n 20 "$page.err")
   report_failure "${message:-restate-lint exited with $code}"
