@@ -157,3 +157,14 @@ func TestParse_YearLastGivesNoTime(t *testing.T) {
 		}
 	}
 }
+
+func TestHasYearLast_TwoDigitYears(t *testing.T) {
+	for name, want := range map[string]bool{
+		"30-12-26": true, "prod-12.30.26.tar.gz": true, "31_12_26_1000": true, "30-Dec-26": true, "26-12-30": true,
+		"healthy-1.7.12": false, "prod-2026-12-30_10-15-04": false, "step-01-02": false,
+	} {
+		if got := HasYearLast(name); got != want {
+			t.Errorf("HasYearLast(%q) = %t, want %t", name, got, want)
+		}
+	}
+}

@@ -22,11 +22,16 @@ const (
 // year that is followed by a time: one separator within the date, and another before the hour.
 var plainDatePattern = text.LazyRegexp(`^\d{4}(?:-\d\d-\d\d[^-\d]|\.\d\d\.\d\d[^.\d]|_\d\d_\d\d[^_\d]|/\d\d/\d\d[^/\d])`)
 
-// HasYearLast reports whether name contains a date such as "30.12.2026". Parse ignores that date,
-// because the order of its day and month is a local custom.
+// shortYearPattern matches a date whose year has two digits. So must its day and its month, or a
+// release such as "1.7.12" would match.
+var shortYearPattern = text.LazyRegexp(`(?i)(?:^|\D)[0-3]\d(?:-[0-3]\d-|\.[0-3]\d\.|_[0-3]\d_|/[0-3]\d/|` +
+	`[-_. ]?` + monthName + `[-_. ]?)\d\d(?:\D|$)`)
+
+// HasYearLast reports whether name contains a date such as "30.12.2026" or "30-12-26". Parse ignores
+// that date, because the order of its parts is a local custom.
 func HasYearLast(name string) bool {
-	_, hasYearLast := findDates(name)
-	return hasYearLast
+	dates, hasYearLast := findDates(name)
+	return hasYearLast || len(dates) == 0 && shortYearPattern().MatchString(name)
 }
 
 // findDates returns the matches of datePattern in name, without those that may begin at the year of

@@ -79,6 +79,7 @@ type content struct {
 	versions      documentVersions
 	recorded      Window // when the capture itself says that it was taken
 	nodesModified Time
+	nodesWritten  Time             // see statediff.NodesWrittenAt
 	nodes         []cluster.NodeID // the first two registered nodes, for Series.onlyNode
 	servers       []string         // see serverKeysOf
 	storeValues   [][]stores.Value // shared with the stores
@@ -93,6 +94,7 @@ func NewSample(capture *evidence.Capture) *Sample {
 		versions:      versionsOf(capture.Snapshot),
 		recorded:      exactly(timeOf(capture.Origin.CapturedAt)),
 		nodesModified: nodesModifiedAt(capture.Snapshot),
+		nodesWritten:  timeOf(statediff.NodesWrittenAt(capture.Snapshot)),
 		servers:       serverKeysOf(capture.Snapshot),
 	}
 	// Copy the name, so that the sample does not keep the text of the capture in memory.
@@ -212,7 +214,7 @@ func inOrder(samples []*Sample) []*Sample {
 	slices.SortFunc(sorted, compareSamples)
 	withTime, undated := lists.Split(sorted, (*Sample).isDated)
 	stored, others := lists.Split(undated, (*Sample).hasStoredVersions)
-	merged := insertByVersions(insertByVersions(others, stored), withTime)
+	merged := insertByVersions(insertByVersions(others, orderAcrossRestores(stored)), withTime)
 	// places holds the indexes of the samples with versions. Only these are swapped, so that a failed
 	// capture between two of them does not prevent their reordering.
 	var places []int
@@ -226,6 +228,26 @@ func inOrder(samples []*Sample) []*Sample {
 		}
 	}
 	return merged
+}
+
+// orderAcrossRestores takes undated samples in the order of their versions. A restore makes that
+// order wrong. If the times at which their nodes configurations were written show this, it sorts
+// the samples by those times. It returns samples.
+func orderAcrossRestores(samples []*Sample) []*Sample {
+	byWriting := func(a, b *Sample) int {
+		tolerance := second // a tool may have rounded the time
+		if a.versions.nodes != b.versions.nodes {
+			tolerance = maxExportDelay // different clocks may have stamped the two versions
+		}
+		if max(a.nodesWritten-b.nodesWritten, b.nodesWritten-a.nodesWritten) <= tolerance {
+			return 0
+		}
+		return cmp.Compare(a.nodesWritten, b.nodesWritten)
+	}
+	if lists.All(samples, func(s *Sample) bool { return s.nodesWritten != 0 }) && !slices.IsSortedFunc(samples, byWriting) {
+		slices.SortStableFunc(samples, func(a, b *Sample) int { return cmp.Compare(a.nodesWritten/second, b.nodesWritten/second) })
+	}
+	return samples
 }
 
 // insertByVersions returns series with the undated samples inserted where their versions belong.

@@ -234,8 +234,11 @@ func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
 			wording.GroupDigits(t.Captures.Checked), wording.Count(t.Captures.Count, "capture")), t.describeNewest()
 	}
 	return "No error was found in " + wording.Count(t.Captures.Count, "capture") + ".",
-		wording.If(t.Captures.Count > 1, "An error that began and ended between two of them would not show.")
+		wording.If(t.Captures.Count > 1, "An error that began and ended between two of them would not show."+
+			wording.If(t.captured.hasUndated && t.Captures.YearLast == "", " "+undatedCaveat))
 }
+
+const undatedCaveat = "Captures without a time are ordered by their metadata, which can hide a restore."
 
 // isShownInSelection reports whether the error p counts as visible in the selected time. It does
 // not if it was first seen after that time, and belongs to one of the incidents in t.seenLater.
@@ -383,7 +386,8 @@ func (t *Timeline) describeNewest() string {
 	case t.captured.lastChecked.hasErrors:
 		return "Run restate-lint check on the newest capture, " + t.Captures.Newest + "."
 	case !lists.All(t.Incidents, (*Incident).HasEnded): // the capture cannot show whether they ended
-		return ""
+		return wording.If(t.captured.lastChecked.reportsErrors, "On the newest capture, check still reports an "+
+			"error that has ended, because it takes an earlier, fuller capture to show that.")
 	case t.captured.lastChecked.reportsErrors:
 		return "The newest capture has only errors whose end a fuller capture has shown."
 	case t.captured.lastChecked.isExport && len(t.Incidents) > 0 && t.Incidents[0].Impact == ImpactOutage:
@@ -476,8 +480,8 @@ func (t *Timeline) describeUnknowns(unknowns []unavailability) string {
 // captureCaveats returns a sentence for each way in which the times of the captures are in doubt.
 func (t *Timeline) captureCaveats() (caveats []string) {
 	if name := t.Captures.YearLast; name != "" {
-		caveats = append(caveats, "The name "+name+" gives no time, because a date with the year last is ambiguous. "+
-			"Write the year first, as in prod-20261230T101504Z.")
+		caveats = append(caveats, "The name "+name+" gives no time, because its date is ambiguous. "+
+			wording.If(t.Captures.Count > 1, undatedCaveat+" ")+"Write the year first, as in prod-20261230T101504Z.")
 	}
 	if name := t.Captures.Misdated; name != "" {
 		caveats = append(caveats, "The time in the name "+name+
