@@ -31,6 +31,8 @@ func PrintableRemoval(result *RemovalReport, brief bool) page.Answer {
 			if answer == health.Undecided && result.lacksOnlyLiveState {
 				diagnosis.AddLiveStateRequest(p, result.Status)
 				undecided = nil // that line says the same
+			} else if answer == health.Undecided && result.areAllRemoved() {
+				p.AddLine("To find out, ask again on a new, full capture from ", page.Code.Span("restate-lint capture"), ".")
 			}
 		}
 		if diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Forbidden() != "" {

@@ -4,6 +4,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -40,6 +41,10 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.No, "the cluster still depends on " + nameServers(r.Status, nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
 		return health.No, "the cluster cannot do without all of " + nameServers(r.Status, r.JointRemoval.Nodes...) + "."
+	case len(nodes[RemovalUndecided]) == len(r.Nodes) && len(manifest.LostRoles) == 0 && r.areAllRemoved():
+		return health.Undecided, wording.ListWithVerb(nodes[RemovalUndecided], "is", "are") +
+			" already removed, but the capture does not show whether anything still references " +
+			wording.Plural(len(r.Nodes), "it.", "them.")
 	case len(nodes[RemovalUndecided]) > 0 && !r.lacksOnlyLiveState:
 		undecided := wording.JoinOr(nodes[RemovalUndecided])
 		return health.Undecided, "the capture does not show whether the cluster depends on " + undecided + "."
@@ -57,6 +62,11 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	}
 	safe := nodes[RemovalSafe][:len(r.Nodes)] // without the nodes that only lose roles
 	return health.Yes, "nothing depends on " + nameServers(r.Status, safe...) + "." + r.describeAbsent()
+}
+
+// areAllRemoved reports whether r has nodes, and all of them have been removed from the cluster.
+func (r *RemovalReport) areAllRemoved() bool {
+	return len(r.Nodes) > 0 && lists.All(r.Nodes, func(n NodeRemoval) bool { return n.Class == cluster.Removed })
 }
 
 // describeLostWrites returns a clause that says whether it is a start or a stop of a node that can
