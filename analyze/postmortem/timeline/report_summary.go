@@ -386,8 +386,9 @@ func (t *Timeline) describeNewest() string {
 	case t.captured.lastChecked.hasErrors:
 		return "Run restate-lint check on the newest capture, " + t.Captures.Newest + "."
 	case !lists.All(t.Incidents, (*Incident).HasEnded): // the capture cannot show whether they ended
-		return wording.If(t.captured.lastChecked.reportsErrors, "On the newest capture, check still reports an "+
-			"error that has ended, because it takes an earlier, fuller capture to show that.")
+		isOngoing := slices.ContainsFunc(t.Incidents, func(i *Incident) bool { return i.Ending == Ongoing })
+		return wording.If(t.captured.lastChecked.reportsErrors && !isOngoing,
+			"On the newest capture, check still reports an error whose end only an earlier, fuller one shows.")
 	case t.captured.lastChecked.reportsErrors:
 		return "The newest capture has only errors whose end a fuller capture has shown."
 	case t.captured.lastChecked.isExport && len(t.Incidents) > 0 && t.Incidents[0].Impact == ImpactOutage:
