@@ -148,10 +148,7 @@ func (o *Output) addNodes(table *Table) {
 	if len(table.Rows) == 0 {
 		return
 	}
-	version, err := strconv.ParseUint(table.Rows[0].Cell("NODES_CONFIGURATION_VERSION"), 10, 32)
-	if err != nil {
-		version = cmp.Or(table.NodesVersion, o.nodesVersion)
-	}
+	version := cmp.Or(table.nodesVersion(), o.nodesVersion)
 	if version < o.nodesVersion {
 		return
 	}
@@ -164,8 +161,7 @@ func (o *Output) addNodes(table *Table) {
 	// Tables without names list only the log servers, or what a query or redaction left.
 	hasAll := !table.Partial && slices.Contains(table.Columns, "NAME")
 	for _, row := range table.Rows {
-		name, _, _ := strings.Cut(row.Cell("NODE", "NODE-ID", "PLAIN_NODE_ID"), ":")
-		id, err := cluster.ParseNodeID(name)
+		id, err := row.nodeID()
 		if full := len(o.nodes) == MaxEntries; err != nil || full {
 			hasAll = false
 			o.Truncated = o.Truncated || full
@@ -176,16 +172,35 @@ func (o *Output) addNodes(table *Table) {
 	o.hasAllNodes = o.hasAllNodes || hasAll
 }
 
+// nodesVersion returns the version of the nodes configuration that a table of nodes shows, or 0.
+func (t *Table) nodesVersion() uint64 {
+	if len(t.Rows) > 0 {
+		if version, err := strconv.ParseUint(t.Rows[0].Cell("NODES_CONFIGURATION_VERSION"), 10, 32); err == nil {
+			return version
+		}
+	}
+	return t.NodesVersion
+}
+
+func (r Row) nodeID() (cluster.NodeID, error) {
+	name, _, _ := strings.Cut(r.Cell("NODE", "NODE-ID", "PLAIN_NODE_ID"), ":")
+	return cluster.ParseNodeID(name)
+}
+
+var stateColumns = []string{"STORAGE-STATE", "STORAGE_STATE"}
+
+func (t *Table) hasStateColumn() bool {
+	return slices.ContainsFunc(t.Columns, func(name string) bool { return slices.Contains(stateColumns, name) })
+}
+
 // addNode records that node id is registered, with its storage state if row shows one.
 func (o *Output) addNode(id cluster.NodeID, table *Table, row Row) {
 	node := o.nodes[id]
 	node.ID = id
-	columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
-	isStateColumn := func(name string) bool { return slices.Contains(columns, name) }
-	node.hasStateColumn = node.hasStateColumn || slices.ContainsFunc(table.Columns, isStateColumn)
-	if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
+	node.hasStateColumn = node.hasStateColumn || table.hasStateColumn()
+	if state := cluster.StorageState(row.Cell(stateColumns...)); state.Known() {
 		node.StorageState = state
-		node.StorageStatePos = table.Source.Pos(row.Offset(columns...), "")
+		node.StorageStatePos = table.Source.Pos(row.Offset(stateColumns...), "")
 	}
 	o.nodes[id] = node
 	if o.absent[id] == snapshots.RemovedOrUnknown {
@@ -208,20 +223,31 @@ func (o *Output) addAbsent(name string, presence snapshots.Presence) {
 // deletedNodePattern matches the remark on a removed sequencer, without its spaces.
 var deletedNodePattern = text.LazyRegexp(`node(N\d{1,9})hasbeenpermanentlydeleted`)
 
+// deletedSequencer returns the id of the sequencer if the row says that it was removed, or "".
+func (r Row) deletedSequencer() string {
+	_, remark, _ := strings.Cut(r.compactCell("SEQUENCER", "Sequencer"), "(")
+	if match := deletedNodePattern().FindStringSubmatch(remark); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
+// hasNodeset reports whether the row is about a kind of segment that has a nodeset.
+func (r Row) hasNodeset() bool {
+	kind := strings.ToLower(r.Cell("KIND"))
+	return !slices.Contains([]string{"sealed", "local", "memory", "in-memory", "inmemory"}, kind)
+}
+
 // addLogletRow adds a row that describes a loglet or a segment.
 func (o *Output) addLogletRow(table *Table, row Row) {
 	if missing := row.Cell(missingNodeColumn); missing != "" {
 		o.addAbsent(missing, snapshots.RemovedOrUnknown)
 		return
 	}
-	switch strings.ToLower(row.Cell("KIND")) {
-	case "sealed", "local", "memory", "in-memory", "inmemory":
-		return // the segment has no nodeset
+	if !row.hasNodeset() {
+		return
 	}
-	_, remark, _ := strings.Cut(row.compactCell("SEQUENCER", "Sequencer"), "(")
-	if match := deletedNodePattern().FindStringSubmatch(remark); match != nil {
-		o.addAbsent(match[1], snapshots.Removed)
-	}
+	o.addAbsent(row.deletedSequencer(), snapshots.Removed)
 	loglet, err := parseLoglet(table, row)
 	id := loglet.ID
 	o.addIneffective(loglet.Nodeset, parseNodeset(row.compactCell("EFF-NODESET")))
