@@ -64,8 +64,8 @@ func New(original load.CaptureRef, producer string, keep ...string) (*Capture, e
 		return nil, err
 	}
 	if redacted.HasSameSteps, err = twin.verifySameReport(capture, twinFiles); err != nil {
-		return nil, fmt.Errorf("%w. To go on, redact only a part of the capture, such as nodes_config.json and "+
-			"bifrost_config.json from `restate-lint export`", err)
+		return nil, fmt.Errorf("%w. This is a limit of redact. To go on, redact only a part of the input, such as "+
+			"nodes_config.json and bifrost_config.json from `restate-lint export`", err)
 	}
 	redacted.Files = append(redacted.Files, load.File{
 		Name:    noticeFile,
@@ -78,6 +78,8 @@ func New(original load.CaptureRef, producer string, keep ...string) (*Capture, e
 // redactCapture redacts the files of capture.
 func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, keep []string) ([]load.File, error) {
 	r.learnNames(capture, keep)
+	r.learnContainers(capture.Configs)
+	r.keepsTables = capture.HasPastedEvidence()
 	var redacted []load.File
 	for _, file := range files {
 		if file.Name == noticeFile {

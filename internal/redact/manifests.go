@@ -1,0 +1,90 @@
+package redact
+
+import (
+	"fmt"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// learnContainers records what the files that describe the containers in configs do not show by
+// themselves: which files hold variables, and which hosts are domain names.
+func (r *rewriter) learnContainers(configs []*serverconfig.Server) {
+	for _, config := range configs {
+		if config.Container == nil {
+			continue
+		}
+		for _, name := range config.MountedFiles() {
+			if path.Ext(name) != ".toml" {
+				r.envFiles = append(r.envFiles, name)
+			}
+		}
+		host, _ := config.Get("advertised-host").(string)
+		address, _ := config.Get("advertised-address").(string)
+		if parsed, err := url.Parse(address); err == nil && parsed.Host != "" {
+			host = parsed.Hostname()
+		}
+		r.domains[strings.ToLower(host)] = strings.Contains(host, ".")
+	}
+}
+
+// redactManifests redacts a compose file or Kubernetes manifests. It writes each YAML document that
+// may affect a server in JSON syntax.
+func (r *rewriter) redactManifests(content []byte) (out []byte, err error) {
+	documents, err := serverconfig.ManifestJSON(content)
+	for _, document := range documents {
+		out = append(out, "---\n# may affect Restate\n"...) // the parser skips a document without that word
+		out = r.redactJSON(out, gjson.ParseBytes(document), loadAllowlist().manifests, denyAll)
+		out = append(out, '\n')
+	}
+	if len(documents) == 0 {
+		out = []byte("services:\n  other:\n    image: other\n")
+	}
+	return out, err
+}
+
+// redactEnvFile returns the redacted assignments of the variables in content that affect a server.
+func (r *rewriter) redactEnvFile(content []byte) []byte {
+	out := []byte("# variables\n")
+	for _, assignment := range serverconfig.Assignments(content) {
+		name, value, _ := strings.Cut(assignment, "=")
+		out = fmt.Appendf(out, "%s=%q\n", r.replaceVariableName(name), r.redactSettingText(name, value))
+	}
+	return out
+}
+
+var (
+	mountElementPattern = text.LazyRegexp(`[^/:]+`)
+	dataNamePattern     = text.LazyRegexp(`(?i)^[^.]*(?:data|restate)[^.]*$`)
+)
+
+// replaceMount redacts a path in a container, or a volume in the form SOURCE:TARGET. A name that
+// suggests Restate's data gets a pseudonym that does too.
+func (p *pseudonymizer) replaceMount(mount string) string {
+	return mountElementPattern().ReplaceAllStringFunc(mount, func(name string) string {
+		switch {
+		case loadAllowlist().files["mount"].allowed.MatchString(name):
+			return name
+		case dataNamePattern().MatchString(name) && !strings.Contains(name, "$"):
+			return p.pseudonym("data", name)
+		}
+		return p.replacePath(name)
+	})
+}
+
+// replaceProbe reduces the command of a health check to the URLs that it requests from its own container.
+func (p *pseudonymizer) replaceProbe(command string) string {
+	var urls []string
+	for _, probe := range serverconfig.FindProbes(command) {
+		if !loadAllowlist().manifests["httpGet.path"].allowed.MatchString(probe.Path) {
+			probe.Path = p.replacePath(probe.Path)
+		}
+		urls = append(urls, "http://localhost:"+probe.Port+probe.Path)
+	}
+	return strings.Join(urls, " ")
+}
