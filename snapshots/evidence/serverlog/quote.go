@@ -146,8 +146,9 @@ var (
 	// cannot be a port number, the password may also extend to a later "@", or to a "/".
 	urlPattern = text.LazyRegexp(`://([^/:\n]*:[^ ]([^:\n-]|[:-]+[^ :-])*[:-]*@|` +
 		`[^\s/:\[]*:\d*[^\d\s/:,.'"\\\])](.*@|[^/\n]*/)|\S*@)?(` + restOfWord + `)?`)
-	credentialPattern = text.LazyRegexp(`(?i)((?:(?:bearer|basic|pass(?:word|wd|phrase)|secret|token|signature|` +
-		`credential|(?:access|account|api|private)[ _-]?key(?:[ _-]?id)?)(?:=|:? (?:is )?))+)` +
+	credentialPattern = text.LazyRegexp(`(?i)((?:(?:bearer|basic|pass(?:word|wd|phrase)|token|signature|` +
+		`credential|authorization: \w+|(?:access|account|api|private|secret)[ _-]?key(?:[ _-]?id)?|secret)` +
+		`(?: ?= ?|:? (?:is )?))+)` +
 		`(?:'[^'\n]*'|` + restOfWord + `)`)
 	// prosePattern matches the exceptions to credentialPattern, such as "token has expired", in which
 	// an ordinary word follows the label.
