@@ -136,3 +136,26 @@ func TestSavedText_OpensGoldenFilesAndRedactions(t *testing.T) {
 		})
 	}
 }
+
+func TestSavedText_WithoutMarkIsNotDroppedFromCapture(t *testing.T) {
+	examples := testpath.Module("snapshots/examples")
+	for name, content := range map[string]string{
+		"status.txt":         readFile(t, testcapture.Extract(t, examples+"/outage.tar.gz"), "restatectl/status.txt"),
+		"n1.toml":            readFile(t, testpath.Captures("settings/fixes/restate.toml")),
+		"docker-compose.yml": readFile(t, examples, "compose/docker-compose.yml"),
+		"n1.log":             readFile(t, testpath.Captures("server-logs/secrets/token.log")),
+		"nodes_config.json":  readFile(t, examples, "removed-node/before/nodes_config.json"),
+	} {
+		for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+			dir := t.TempDir()
+			if err := os.CopyFS(dir, os.DirFS(examples+"/removed-node/before")); err != nil {
+				t.Fatal(err)
+			}
+			addFile(t, filepath.Join(dir, name), []byte(encodeUTF16(content, order)[2:]))
+			code, stdout, stderr := runCLI(t, nil, "check", dir)
+			if got := stdout + stderr; code != 3 || !regexp.MustCompile(`(?s)`+name+`.*UTF-16`).MatchString(got) {
+				t.Errorf("%s in %v: check exits with %d, want 3 and the cause:\n%s", name, order, code, got)
+			}
+		}
+	}
+}

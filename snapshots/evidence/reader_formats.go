@@ -282,6 +282,8 @@ func (r *Reader) reportUnrecognized(file *inputFile) {
 		gap := file.newGap(documents.ReasonKeyNotFound)
 		gap.KeyNotFound = true
 		r.metadata.AddGap(gap)
+	case isUnmarkedUTF16(file.Head(64)):
+		r.addFileGap(file, "UTF-16 without a byte order mark: save the file as UTF-8")
 	case file.rejection != nil:
 		r.metadata.AddGap(*file.rejection)
 	case isFoundInDirectory && !isDamaged && resemblance(file.Source) != "":
