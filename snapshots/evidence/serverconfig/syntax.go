@@ -40,6 +40,20 @@ var templatePattern = text.LazyRegexp(`(?m)^[^#\n]*\{(?:\{(?s:.*?)\}|%(?s:.*?)%)
 // IsTemplate reports whether content has the markup of Helm, Jinja or a similar tool.
 func IsTemplate(content []byte) bool { return templatePattern().Match(content) }
 
+var (
+	// quotedPattern matches a string or a comment. A string that is not closed ends with its line.
+	quotedPattern = text.LazyRegexp(`"""(?s:.*?)"""|'{3}(?s:.*?)'{3}|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|#.*`)
+	// breakingMarkupPattern matches a first line with markup in which quotedPattern would begin or end a
+	// match, as in "{{ env "HOST" }}" or {{#if a}}.
+	breakingMarkupPattern = text.LazyRegexp(`\A[^#\n]*\{[{%][^{}\n]*["'#][^{}\n]*[}%]\}`)
+)
+
+// isBrokenByMarkup reports whether the markup of a template explains why content cannot be parsed.
+// The line with the mistake begins at offset. Markup inside a string or a comment explains nothing.
+func isBrokenByMarkup(content []byte, offset int64) bool {
+	return breakingMarkupPattern().Match(content[offset:]) || IsTemplate(quotedPattern().ReplaceAll(content, []byte(`""`)))
+}
+
 // swarmFieldPattern matches the markup that Docker Swarm itself expands when it starts a container.
 var swarmFieldPattern = text.LazyRegexp(`\{\{ *\.(?:Service|Node|Task)\.`)
 

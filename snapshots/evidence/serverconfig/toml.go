@@ -39,11 +39,11 @@ func decodeTOML(content []byte) (table map[string]any, err error) {
 	if !ok {
 		return table, err
 	}
-	if IsTemplate(content) {
-		return table, ErrTemplate
-	}
 	line, column := problem.Position()
 	syntax := newSyntaxError(content, line, strings.TrimPrefix(problem.Error(), "toml: "))
+	if isBrokenByMarkup(content, syntax.Offset) {
+		return table, ErrTemplate
+	}
 	if hasPlaceholderAt(content[syntax.Offset:], column-1) {
 		syntax.Problem, syntax.IsAtPlaceholder = "Restate does not expand placeholders", true
 	} else if match := bareWordPattern().FindSubmatch(content[syntax.Offset:]); match != nil && len(match[1]) == 0 {

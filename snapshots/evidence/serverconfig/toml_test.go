@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// Restate reads TOML 1.0. The expected value is the line of the mistake, or 0.
+// Restate reads TOML 1.0. The expected value is the line of the mistake, 0, or template.
 func TestDecodeTOML_Decisions(t *testing.T) {
+	const template = -1
 	for name, test := range map[string]struct {
 		file string
 		want int
@@ -27,12 +28,23 @@ func TestDecodeTOML_Decisions(t *testing.T) {
 		"time with an offset":              {"a = 1979-05-27T07:32:00-07:00\n", 0},
 		"missing quote":                    {"a = 1\nb = \"c\n", 2},
 		"repeated key":                     {"a = 1\na = 2\n", 2},
+		"markup in a string":               {"a = \"{{a}}\"\nb = [c]\n", 2},
+		"markup in a long string":          {"a = '''\n{% a %}\n'''\nb = [c]\n", 4},
+		"markup in the line of a mistake":  {"a = ['{{a}}', b]\n", 1},
+		"markup in a comment":              {"a = b # {{ 'a' }}\n", 1},
+		"markup after a missing quote":     {"a = \"b\nc = \"{{a}}\"\n", 1},
+		"markup as a value":                {"a = 1\nb = n{{ a }}\n", template},
+		"markup after a placeholder":       {"a = ${A}\nb = {{ a }}\n", template},
+		"markup with quotes":               {`a = "{{ env "A" }}"`, template},
+		"markup with a hash":               {"{{#if a}}\na = 1\n", template},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := decodeTOML([]byte(test.file))
 			got := 0
 			if syntax, ok := errors.AsType[*SyntaxError](err); ok {
 				got = syntax.Line
+			} else if errors.Is(err, ErrTemplate) {
+				got = template
 			} else if err != nil {
 				t.Fatal(err)
 			}

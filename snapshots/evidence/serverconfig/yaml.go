@@ -159,7 +159,7 @@ func parseYAML(file []byte, start, end int, aliasWeight *int) (root *yamlValue, 
 	if mistake, ok := errors.AsType[yaml.Error](err); ok {
 		syntax := syntaxError(mistake.GetToken().Position.Line, mistake.GetMessage())
 		line, _, _ := bytes.Cut(file[syntax.Offset:], []byte("\n"))
-		if !IsTemplate(line) && !hasTemplateTokens(tokens, true) {
+		if !isBrokenByMarkup(line, 0) && !hasTemplateTokens(tokens, true) {
 			return nil, syntax
 		}
 	}
