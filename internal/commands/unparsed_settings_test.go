@@ -16,6 +16,7 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 	const (
 		compose = "services:\n  restate:\n    image: restatedev/restate:1.8.1\n    hostname: n1\n"
 		pod     = "apiVersion: v1\nkind: Pod\nspec:\n  containers:\n  - image: restatedev/restate:1.8.1\n"
+		broken  = "services:\n  a:\n    ports: [\n"
 		name    = "cluster-name = 'shop'\n"
 	)
 	padding := strings.Repeat("# "+strings.Repeat("x", 1021)+"\n", 4097)
@@ -23,22 +24,30 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 		file, content, says string
 		exitInCapture       int
 	}{
-		"missing quotes":       {"n1.toml", name + "node-name = n1\n", `(?s)n1.toml:2:1.*needs\s+quotes`, 1},
-		"first line":           {"restate.toml", "cluster-name 'shop'\n", `restate.toml:1:|line\s+1`, 1},
-		"TOML 1.1":             {"restate.toml", name + "a = {\n}\n", `(?s)restate.toml:2:1.*TOML\s+1\.0`, 1},
-		"placeholder":          {"restate.toml", name + "force-node-id = ${ID}\n", `restate.toml:2:1`, 1},
-		"large configuration":  {"restate.toml", name + padding, `limit\s+of\s+4\s+MiB`, 3},
-		"many settings":        {"restate.toml", name + strings.Repeat("[[a]]\n", 5000), `limit\s+of\s+8,192`, 3},
-		"tab":                  {"compose.yaml", compose + "\tports: []\n", `compose.yaml:5:1`, 3},
-		"unknown alias":        {"compose.yaml", compose + "    environment: *shared\n", `compose.yaml:5:1`, 3},
-		"override":             {"compose.override.yaml", "services:\n  restate:\n    ports: [\n", `override.yaml:3:1`, 3},
-		"second document":      {"all.yaml", "kind: Secret\n---\n" + pod + "   env: []\n", `all.yaml:8:1`, 3},
-		"large manifest":       {"all.yaml", "apiVersion: v1\nkind: Secret\n" + padding + "---\n" + pod, `limit\s+of\s+4\s+MiB`, 3},
-		"Jinja":                {"restate.toml.j2", "{% if a %}\n" + name + "{% endif %}\n", `j2: a template`, 0},
-		"markup in TOML":       {"restate.toml", "cluster-name = {{ a }}\n", `toml: a template`, 0},
-		"Helm":                 {"pod.yaml", "{{- if .Values.a }}\n" + pod + "{{- end }}\n", `yaml: a template`, 0},
-		"markup in an image":   {"pod.yaml", strings.Replace(pod, "1.8.1", "{{ .Values.tag }}", 1), `yaml: a template`, 0},
-		"markup in a variable": {"compose.yaml", compose + "    environment: {RESTATE_NODE_NAME: '{{ a }}'}\n", `yaml: a template`, 0},
+		"missing quotes":          {"n1.toml", name + "node-name = n1\n", `(?s)n1.toml:2:1.*needs\s+quotes`, 1},
+		"first line":              {"restate.toml", "cluster-name 'shop'\n", `restate.toml:1:|line\s+1`, 1},
+		"TOML 1.1":                {"restate.toml", name + "a = {\n}\n", `(?s)restate.toml:2:1.*TOML\s+1\.0`, 1},
+		"placeholder":             {"restate.toml", name + "force-node-id = ${ID}\n", `restate.toml:2:1`, 1},
+		"large configuration":     {"restate.toml", name + padding, `limit\s+of\s+4\s+MiB`, 3},
+		"many settings":           {"restate.toml", name + strings.Repeat("[[a]]\n", 5000), `limit\s+of\s+8,192`, 3},
+		"tab":                     {"compose.yaml", compose + "\tports: []\n", `compose.yaml:5:1`, 3},
+		"unknown alias":           {"compose.yaml", compose + "    environment: *shared\n", `compose.yaml:5:1`, 3},
+		"override":                {"compose.override.yaml", "services:\n  restate:\n    ports: [\n", `override.yaml:3:1`, 3},
+		"second document":         {"all.yaml", "kind: Secret\n---\n" + pod + "   env: []\n", `all.yaml:8:1`, 3},
+		"large manifest":          {"all.yaml", "apiVersion: v1\nkind: Secret\n" + padding + "---\n" + pod, `limit\s+of\s+4\s+MiB`, 3},
+		"markup in a string":      {"restate.toml", "log-filter = \"{{a}}\"\nroles = [admin]\n", `restate.toml:2:1`, 1},
+		"markup in a YAML string": {"compose.yaml", compose + "    command: ['{{a}}'}\n", `compose.yaml:5:1`, 3},
+		"only the program":        {"compose.yaml", broken + "    image: ${IMG}\n    command: restate-server\n", `compose.yaml:\d`, 3},
+		"default image":           {"compose.yaml", broken + "    image: ${IMG:-restatedev/restate}\n", `compose.yaml:\d`, 3},
+		"only the service":        {"compose.yaml", "services:\n  restate-node-1: # a\n    ports: [\n", `compose.yaml:3:1`, 3},
+		"note":                    {"notes.txt", "node-name = restate-0\ncluster-name = prod\nplease check\n", `notes.txt(: resembles|:1:1)`, 0},
+		"backup":                  {"restate.toml.bak", name + "roles = [admin]\n", `bak(: resembles|:2:1)`, 0},
+		"backup past a limit":     {"restate.toml.orig", name + strings.Repeat("[[admin]]\n", 5000), `orig: resembles|limit\s+of\s+8,192`, 0},
+		"Jinja":                   {"restate.toml.j2", "{% if a %}\n" + name + "{% endif %}\n", `j2: a template`, 0},
+		"markup in TOML":          {"restate.toml", "cluster-name = {{ a }}\n", `toml: a template`, 0},
+		"Helm":                    {"pod.yaml", "{{- if .Values.a }}\n" + pod + "{{- end }}\n", `yaml: a template`, 0},
+		"markup in an image":      {"pod.yaml", strings.Replace(pod, "1.8.1", "{{ .Values.tag }}", 1), `yaml: a template`, 0},
+		"markup in a variable":    {"compose.yaml", compose + "    environment: {RESTATE_NODE_NAME: '{{ a }}'}\n", `yaml: a template`, 0},
 	} {
 		t.Run(title, func(t *testing.T) {
 			root := t.TempDir()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/gjson"
@@ -20,7 +21,8 @@ func (r *rewriter) learnContainers(configs []*serverconfig.Server) {
 			continue
 		}
 		for _, name := range config.MountedFiles() {
-			if path.Ext(name) != ".toml" {
+			isTOML := func(file *serverconfig.Server) bool { return file.Container == nil && string(file.Source.Name) == name }
+			if path.Ext(name) != ".toml" && !slices.ContainsFunc(configs, isTOML) {
 				r.envFiles = append(r.envFiles, name)
 			}
 		}

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"slices"
 
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -92,9 +94,17 @@ func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, k
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", text.Untrusted(file.Name), err)
 		}
-		if rewritten != nil {
-			redacted = append(redacted, *rewritten)
+		if rewritten == nil {
+			continue
 		}
+		// The redacted record no longer shows which files the capture script copied, so the name has to.
+		isFile := func(config *serverconfig.Server) bool {
+			return string(config.Source.Name) == file.Name && config.SyntaxError != nil
+		}
+		if path.Ext(rewritten.Name) != ".toml" && slices.ContainsFunc(capture.InvalidConfigs, isFile) {
+			rewritten.Name += ".toml"
+		}
+		redacted = append(redacted, *rewritten)
 	}
 	return redacted, nil
 }

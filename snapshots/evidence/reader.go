@@ -66,6 +66,9 @@ func (r *Reader) ReadMounts(fsys fs.FS) {
 	}
 	for _, name := range names {
 		if info, err := fs.Stat(fsys, name); err == nil && info.Mode().IsRegular() {
+			r.capture.Gaps = slices.DeleteFunc(r.capture.Gaps, func(gap documents.Gap) bool {
+				return string(gap.Source) == name && gap.Reason == errResemblesConfig.Error()
+			})
 			f := newInputFile(text.NewSource(fsys, name), "", false)
 			f.mounted = true
 			r.read(f)

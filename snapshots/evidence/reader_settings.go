@@ -33,6 +33,7 @@ func detectServerConfig(file *inputFile) decoder {
 
 // detectInvalidServerConfig detects a server configuration that is a template, is too large, or is
 // not valid TOML. The last is a fault of its node, unless the user passed the file as an argument.
+// A file that only resembles a configuration, such as a note or a backup, is listed as not read.
 func detectInvalidServerConfig(file *inputFile) decoder {
 	name := string(file.Name)
 	if !file.mayBeText() && !file.startsWithMarkup() || documents.IsMarkup(name) || documents.IsSourceCode(name) ||
@@ -40,18 +41,26 @@ func detectInvalidServerConfig(file *inputFile) decoder {
 		return nil
 	}
 	config, err := serverconfig.ParseInvalidFile(file.Source, file.settingsText())
-	switch {
-	case err == nil:
+	if err == nil {
 		return nil
-	case config == nil || file.named:
-		return func(r *Reader) { r.addUnparsedSettings(file, err) }
 	}
 	return func(r *Reader) {
-		file.unparsedSettings = err
-		file.addContent(contentServerConfig)
-		r.capture.Configs = append(r.capture.Configs, config)
+		isMeant := path.Ext(name) == ".toml" || file.named || file.mounted || r.capture.Record.hasCopied(file.Name)
+		switch {
+		case !isMeant && !errors.Is(err, serverconfig.ErrTemplate):
+			r.addUnparsedSettings(file, errResemblesConfig)
+		case config == nil || file.named:
+			r.addUnparsedSettings(file, err)
+		default:
+			file.unparsedSettings = err
+			file.addContent(contentServerConfig)
+			r.capture.Configs = append(r.capture.Configs, config)
+		}
 	}
 }
+
+var errResemblesConfig = errors.New("resembles a server configuration, but cannot be parsed: " +
+	"if a server reads it, pass it as an argument")
 
 // configMapPattern matches a file that starts like a Kubernetes manifest, and has a ConfigMap.
 var configMapPattern = text.LazyRegexp(`\A(?:\s|---|#.*\n)*(?:(?:apiVersion|kind):(?s:.*?))?kind: *["']?ConfigMap`)

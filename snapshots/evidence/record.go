@@ -86,6 +86,7 @@ type CaptureRecord struct {
 	failedRequests  []FailedRequest
 	uncopiedConfigs []documents.Gap // see recordUncopiedConfig
 	invalidConfigs  []*serverconfig.Server
+	copiedConfigs   []string // see hasCopied
 	// answered identifies the requests that succeeded and had output. See addLostOutputs.
 	answered []FailedRequest
 	// outputs lists the files that this run of the capture script tried to write. It is nil for a
@@ -158,9 +159,13 @@ func (rec *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *
 var invalidTOMLPattern = text.LazyRegexp(`^invalid TOML(?: in line \d+)?(?: for the node (\S+))?`)
 
 // recordUncopiedConfig adds a gap if entry is a failed attempt to copy a server configuration
-// without its secrets. If the file is not valid TOML, it also adds to invalidConfigs.
+// without its secrets. If the file is not valid TOML, it also adds to invalidConfigs. A successful
+// attempt adds to copiedConfigs.
 func (rec *CaptureRecord) recordUncopiedConfig(source *text.Source, entry *recordEntry) {
 	_, file, isCopy := strings.Cut(entry.command.Str, "/without_secrets.awk ")
+	if isCopy && !entry.failed() && len(rec.copiedConfigs) < text.MaxElements {
+		rec.copiedConfigs = append(rec.copiedConfigs, lettersAndDigits(file))
+	}
 	if !entry.failed() || len(rec.uncopiedConfigs)+len(rec.invalidConfigs) >= documents.MaxGaps {
 		return
 	}
@@ -176,10 +181,18 @@ func (rec *CaptureRecord) recordUncopiedConfig(source *text.Source, entry *recor
 }
 
 // hasCopied reports whether the capture script wrote the server configuration with the given path.
-// The receiver may be nil.
+// The record must list a file that is not named *.toml, because editors leave backups beside the
+// copies. The receiver may be nil.
 func (rec *CaptureRecord) hasCopied(name text.Untrusted) bool {
-	return rec != nil && rec.isFromScript && path.Base(path.Dir(string(name))) == "config"
+	folder, base := path.Split(string(name))
+	return rec != nil && rec.isFromScript && path.Base(folder) == "config" &&
+		(path.Ext(base) == ".toml" || slices.Contains(rec.copiedConfigs, lettersAndDigits(base)))
 }
+
+var punctuationPattern = text.LazyRegexp(`[^A-Za-z0-9]+`)
+
+// lettersAndDigits returns what the path of a file has in common with the name of its copy.
+func lettersAndDigits(name string) string { return punctuationPattern().ReplaceAllString(name, "") }
 
 // parseRestatectlVersion returns the release in the output of `restatectl --version`, such as
 // "restatectl 1.7.12 (577e032 ...)", or the zero Release.

@@ -89,7 +89,7 @@ func (w *workload) addComposeVolume(volume *yamlValue) {
 	from = cmp.Or(from, volume.str("source"))
 	to = cmp.Or(to, volume.str("target"))
 	w.addVolume(to, from)
-	if path.Ext(from) == ".toml" {
+	if path.Ext(from) == ".toml" || from != "" && path.Ext(to) == ".toml" {
 		w.addMountedFile(from)
 	}
 }
