@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"strings"
 
 	"restate-lint/analyze/actions"
@@ -125,6 +126,9 @@ func (r route) apply(step *actions.Step) {
 	step.Preconditions, step.Round.Items = sendAll(step.Preconditions), sendAll(step.Round.Items)
 }
 
+// procedureCommands print the sections of the manual in which the operator runs restatectl.
+var procedureCommands = []string{unsafeStartGuideCommand, lostDiskGuideCommand, stuckTrimGuideCommand}
+
 // needsSetup reports whether step needs the line that points restatectl at the cluster. That is
 // true if the step runs restatectl, or refers to a guide that does. It is also true if the step
 // takes a new capture, and the current capture does not record its address. It is always false for
@@ -134,7 +138,7 @@ func (d *definition) needsSetup(model *model, step *actions.Step) bool {
 		step.Round.Items.CommandLine()
 	capturesElsewhere := d.readsNewCapture && CaptureAddress(model.capture()) == "" && model.route().addresses[0] != anyHost
 	return !d.isIndependent && (capturesElsewhere || strings.Contains(commands, "restatectl ") ||
-		strings.HasPrefix(commands, guideCommand))
+		slices.Contains(procedureCommands, step.Command.String()))
 }
 
 // setup returns the instruction that makes all later restatectl commands follow the route.

@@ -92,6 +92,27 @@ func TestRoute_SetsUpEveryCommand(t *testing.T) {
 	})
 }
 
+// The procedures of the manual run restatectl too, whichever page they are on.
+func TestRoute_SetsUpEveryProcedureOfTheManual(t *testing.T) {
+	m := modelOf(t, firstAdminDown, nil)
+	procedures := 0
+	for _, entry := range catalog {
+		action := entry.kind.For(message.Args{Nodes: nodeList{5}, OtherNodes: nodeList{4}, Text: "text"})
+		step := entry.instantiate(m, &action)
+		if !strings.HasPrefix(step.Command.String(), "restate-lint explain ") {
+			continue
+		}
+		procedures++
+		want := "export RESTATECTL_ADDRESS=" + addressOf(3)
+		if got := step.Preconditions.CommandLine(); !strings.HasPrefix(got, want) {
+			t.Errorf("%q follows %q, want %q first", step.Command.String(), got, want)
+		}
+	}
+	if procedures == 0 {
+		t.Error("no step refers to the manual, want at least one")
+	}
+}
+
 func TestRoute_AvoidsOtherClusterInEveryCommand(t *testing.T) {
 	forEachCommand(t, otherClusterAtN1, func(t *testing.T, _ actions.Step, command string) {
 		asksOneNode := strings.HasPrefix(command, "restatectl --address ") || strings.Contains(command, "restatectl --single-address ")
