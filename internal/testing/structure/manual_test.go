@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"restate-lint/docs"
 )
 
 // maxLinesWithoutContents is the length above which a page of the manual needs a table of contents.
@@ -52,6 +54,34 @@ func TestManual_LongPagesListTheirSections(t *testing.T) {
 				t.Errorf("%s: the table of contents lacks %q", name, match[1])
 			}
 		}
+	}
+}
+
+func TestManual_HasEverySectionThatTheProgramNames(t *testing.T) {
+	isPrinted := regexp.MustCompile(`\.go$|^README\.md$|^(docs|rules/docs|internal/commands/help)/.*\.(md|sh|txt)$`)
+	concatenation := regexp.MustCompile(`"\s*\+\s*"`)
+	reference := regexp.MustCompile(`explain\s+([a-z-]+/[a-z0-9-]+)`)
+	checked := 0
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !isPrinted.MatchString(name) || strings.HasSuffix(name, "_test.go") ||
+			strings.HasPrefix(name, "internal/testing/") {
+			return err
+		}
+		// The planner appends the names of sections to its constant guideCommand.
+		source := strings.ReplaceAll(readModuleFile(t, name), "guideCommand", `"explain absent-nodes"`)
+		for _, match := range reference.FindAllStringSubmatch(concatenation.ReplaceAllString(source, ""), -1) {
+			checked++
+			if topic, err := docs.Find(match[1]); topic == nil {
+				t.Errorf("%s refers to %s, want a section of the manual (error: %v)", name, match[1], err)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if checked == 0 {
+		t.Error("found no reference to a section, want at least one")
 	}
 }
 
