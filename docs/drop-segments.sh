@@ -3,7 +3,7 @@
 # creates a snapshot first, and drops only segments that this snapshot covers.
 # usage: sh drop-segments.sh LOG NODES     such as: sh drop-segments.sh 0 N3,N4
 #
-# This is a last resort. Read "If the trim is stuck" in docs/guides/absent-nodes.md first.
+# This is a last resort. Read "If the trim is stuck" in docs/guides/last-resorts.md first.
 # It needs jq and restatectl, which takes the address of the cluster from RESTATECTL_ADDRESS.
 # It saves the log metadata in the current directory, for restore-segments.sh.
 # Exit codes: 0 if no segment of the log names the nodes any more, 2 for wrong arguments, else 1.

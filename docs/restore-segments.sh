@@ -3,7 +3,7 @@
 # neither a snapshot nor a partition leader, and it restores no records.
 # usage: sh restore-segments.sh LOG SAVED-FILE
 #
-# Read "If the trim is stuck" in docs/guides/absent-nodes.md first.
+# Read "If the trim is stuck" in docs/guides/last-resorts.md first.
 # It needs jq and restatectl, which takes the address of the cluster from RESTATECTL_ADDRESS.
 # Exit codes: 0 if the chain has the segments again, 2 for wrong arguments, else 1.
 set -eu

@@ -63,10 +63,10 @@ var sectionsOfTerms = map[string]string{
 	"golden":         "concepts/captures-findings-and-golden-files",
 	"golden-file":    "concepts/captures-findings-and-golden-files",
 
-	"stand-in":      "absent-nodes/the-stand-in",
+	"stand-in":      "last-resorts/the-stand-in",
 	"force-node-id": "absent-nodes/starting-the-node-again",
-	"cold-start":    "absent-nodes/the-cold-start",
-	"placeholder":   "absent-nodes/the-cold-start-with-a-placeholder",
+	"cold-start":    "last-resorts/the-cold-start",
+	"placeholder":   "last-resorts/the-cold-start-with-a-placeholder",
 	"pod":           "kubernetes",
 
 	"invocation":       "upgrading-a-cluster/terms-of-the-report",
@@ -80,11 +80,15 @@ var sectionsOfTerms = map[string]string{
 	"rollback":         "upgrading-a-cluster/rolling-back",
 }
 
+// continuations maps a page to a second page whose sections can also be selected under the name of
+// the first. Reports refer to every repair of an absent node as absent-nodes/SECTION.
+var continuations = map[string]string{"absent-nodes": "last-resorts"}
+
 // A Topic is a page of the manual, or one of its sections.
 type Topic struct {
 	// Name is the argument that selects the topic in the explain command. For a page, it is the file
 	// name without ".md". For a section, a slash and the Markdown anchor of its heading follow, as in
-	// "absent-nodes/the-cold-start".
+	// "last-resorts/the-cold-start".
 	Name string
 	// Title is the text of the heading.
 	Title string
@@ -127,13 +131,20 @@ func Find(name string) (*Topic, error) {
 	return nil, nil
 }
 
-// findSection returns the section with the given anchor, or t itself if anchor is empty.
+// findSection returns the section with the given anchor in t or in its continuation. It returns t
+// itself if anchor is empty.
 func (t Topic) findSection(anchor string) (*Topic, error) {
 	if anchor == "" {
 		return &t, nil
 	}
+	sections := t.Sections()
+	for _, page := range Pages() {
+		if page.Name == continuations[t.Name] {
+			sections = append(sections, page.Sections()...)
+		}
+	}
 	var anchors []string
-	for _, section := range t.Sections() {
+	for _, section := range sections {
 		if path.Base(section.Name) == anchor {
 			return &section, nil
 		}

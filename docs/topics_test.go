@@ -66,6 +66,19 @@ func TestFind_TermsLeadToTheirDefinitions(t *testing.T) {
 	}
 }
 
+func TestFind_LastResortsAreAlsoSectionsOfAbsentNodes(t *testing.T) {
+	lastResorts, err := docs.Find("last-resorts")
+	if lastResorts == nil {
+		t.Fatalf("Find() = nil, %v, want the page", err)
+	}
+	for _, want := range lastResorts.Sections() {
+		name := strings.Replace(want.Name, "last-resorts/", "absent-nodes/", 1)
+		if got, err := docs.Find(name); got == nil || *got != want {
+			t.Errorf("Find(%q) does not return %s (error: %v)", name, want.Name, err)
+		}
+	}
+}
+
 func TestPages_PrintWithoutMarkupOrDeadLinks(t *testing.T) {
 	markup := regexp.MustCompile("```|\\]\\(|\\|---|(?m)^#")
 	link := regexp.MustCompile("\\(`restate-lint explain ([^`]+)`\\)")

@@ -207,9 +207,9 @@ func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 // The rest of this file limits the plan while a start can lose acknowledged writes
 // (health.StartUnsafe). The right recovery then depends on which disks exist and what they hold. A
 // capture does not show that, so the plan only preserves, and leaves the choice to
-// docs/guides/absent-nodes.md.
+// docs/guides/last-resorts.md.
 
-// The commands that print the guide to absent nodes, and sections of it.
+// The commands that print the guide to absent nodes, and sections of it or of its last resorts.
 const (
 	guideCommand            = "restate-lint explain absent-nodes"
 	unsafeStartGuideCommand = guideCommand + "/when-a-start-can-lose-writes"

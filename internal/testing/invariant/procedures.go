@@ -12,7 +12,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// standIn lists the actions of the stand-in procedure (see docs/guides/absent-nodes.md), in the
+// standIn lists the actions of the stand-in procedure (see docs/guides/last-resorts.md), in the
 // order in which it was measured. A plan must follow it exactly.
 var standIn = []actions.Kind{
 	actions.TrimLogs, actions.SnapshotForStandIn, actions.StartStandIn, actions.TrimWithStandIn,

@@ -17,7 +17,7 @@ import (
 )
 
 // This file follows "When a start can lose writes" and "When a disk is lost" in
-// docs/guides/absent-nodes.md. The operator takes only the section from the report: it asks
+// docs/guides/last-resorts.md. The operator takes only the section from the report: it asks
 // restatectl, and knows which disks exist. Change this file together with the guide.
 
 // refersToGuide reports whether the command of step prints one of these two sections.

@@ -21,7 +21,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 )
 
-// This file follows "If the trim is stuck" in docs/guides/absent-nodes.md, with the scripts in docs.
+// This file follows "If the trim is stuck" in docs/guides/last-resorts.md, with the scripts in docs.
 // Change it together with that section.
 
 // The nodes of these clusters. N1 has the control roles, and is a log server of the new segments.

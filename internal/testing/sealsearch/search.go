@@ -7,7 +7,7 @@ type State string
 
 // The states of a member. A placeholder is an empty node that registers the id of a removed member
 // and is then stopped, so that the id counts as a member but never responds. See
-// docs/guides/absent-nodes.md.
+// docs/guides/last-resorts.md.
 const (
 	Intact   State = "intact"    // runs on its own disk, but may have missed records
 	Down     State = "down"      // like Intact, once it starts
