@@ -259,13 +259,18 @@ func (m *model) warning(state *clusterState, step *actions.Step) message.Message
 		if m.status.Service == health.Outage {
 			return nil // nothing is left to become unavailable
 		}
-		return message.New("The cluster has only one node, so this step causes downtime.")
+		return OnlyNodeWarning()
 	}
 	if downtime.Together {
 		return describeJointly(step.Interruption)
 	}
 	advice := m.adviseRepairs(state, downtime, nodes)
 	return advice.Append(m.describeLosses(state, nodes, downtime.Permanent))
+}
+
+// OnlyNodeWarning returns the warning of a step that stops the only node of a cluster.
+func OnlyNodeWarning() message.Message {
+	return message.New("The cluster has only one node, so this step causes downtime.")
 }
 
 // adviseRepairs returns a sentence on what to repair before downtime takes nodes down, or nil if no

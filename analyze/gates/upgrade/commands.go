@@ -2,8 +2,10 @@ package upgrade
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -91,9 +93,15 @@ func (r *Report) addCommand(portable, printed string) message.Message {
 }
 
 // printedSteps returns a copy of r.Steps for the text report, in which the printed form of each
-// command replaces its portable form.
+// command replaces its portable form. If the report states above the steps that the only node
+// causes downtime, the restart does not repeat that warning.
 func (r *Report) printedSteps() []actions.Step {
+	isOnlyNode := func(f Finding) bool { return f.Gate == onlyNodeID }
+	statesDowntime := r.isUnblocked() && slices.ContainsFunc(r.Findings, isOnlyNode)
 	return lists.Map(r.Steps, func(step actions.Step) actions.Step {
+		if statesDowntime && step.Action == actions.RestartWithChange && step.Warning.Equal(planner.OnlyNodeWarning()) {
+			step.Warning = nil
+		}
 		for _, command := range r.commands {
 			if step.Command.Equal(command.portable) {
 				step.Command = command.printed

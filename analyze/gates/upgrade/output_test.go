@@ -134,3 +134,29 @@ func TestPrintable_BeginsWithProhibitionsAt80Columns(t *testing.T) {
 		})
 	}
 }
+
+func TestPrintable_GoForOneNodeSaysEachThingOnce(t *testing.T) {
+	report := evaluateFile(t, "replication/single-node-left-local-logs/capture.tar.gz")
+	unwrapped := func(options page.Options) string {
+		return strings.Join(strings.Fields(options.Render(upgrade.Printable(report))), " ")
+	}
+	const rollbackCommand = "restate-lint upgrade --rollback-to 1.7.14"
+	text := unwrapped(page.Options{})
+	for phrase, want := range map[string]int{
+		"Downtime:": 1,
+		"The cluster is unavailable while it restarts":  1,
+		"Each partition is unavailable once":            1,
+		"this step causes downtime":                     0,
+		"Do not edit state":                             1,
+		"from a backup can lose acknowledged writes":    1,
+		"partitions need experimental-enable-vqueues =": 1,
+		rollbackCommand:                                 0,
+	} {
+		if got := strings.Count(text, phrase); got != want {
+			t.Errorf("the report has %q %d times, want %d:\n%s", phrase, got, want, text)
+		}
+	}
+	if all := unwrapped(page.Options{ShowAll: true}); !strings.Contains(all, rollbackCommand) {
+		t.Errorf("the full report lacks %q:\n%s", rollbackCommand, all)
+	}
+}

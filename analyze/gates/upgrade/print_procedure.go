@@ -3,6 +3,7 @@ package upgrade
 import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
@@ -21,10 +22,9 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 		addHead(p, "Safer:", result.SaferRelease, " For the safer route, run:")
 		p.AddIndented(headLabelWidth+3, page.Code.Span(result.askAgain(result.saferQuestion))).NoWrap = true
 	}
-	for _, item := range result.ofClass(Warning) {
-		if item.downtime != "" {
-			addHead(p, "Downtime:", item.downtime)
-		}
+	downtimes := lists.Map(result.ofClass(Warning), func(f Finding) string { return f.downtime })
+	if downtime := wording.JoinNonEmpty(" ", downtimes...); downtime != "" {
+		addHead(p, "Downtime:", downtime)
 	}
 	if len(result.preparations) > 0 && !p.ShowAll {
 		addHead(p, "Before:", formatParagraph(result.preparations))
