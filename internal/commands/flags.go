@@ -86,14 +86,13 @@ func invalidChoiceError(prefix, value string, allowed []string) error {
 }
 
 func colorFlag() cli.Flag {
-	return newEnumFlag("color", "when to use color; auto follows the terminal, NO_COLOR and FORCE_COLOR",
-		"auto", "always", "never")
+	return newEnumFlag("color", "when to use color", "auto", "always", "never")
 }
 
 func quietFlag() cli.Flag { return boolFlag("quiet", "print nothing to standard output", "q") }
 
 func allFlag() cli.Flag {
-	return boolFlag("all", "print all details, and long lists and tables in full")
+	return boolFlag("all", "print all details, lists and tables in full")
 }
 
 // findFlag returns the flag of command that an argument such as --name or --name=value refers to,

@@ -36,7 +36,7 @@ var overviewTemplate string
 func init() {
 	cli.HelpPrinter = func(w io.Writer, template string, command any) {
 		functions := map[string]any{
-			"wrapAt": func() int { return 78 }, "split": strings.Split, "hasPrefix": strings.HasPrefix,
+			"wrapAt": func() int { return 80 }, "split": strings.Split, "hasPrefix": strings.HasPrefix,
 		}
 		cli.HelpPrinterCustom(w, template, command, functions)
 	}

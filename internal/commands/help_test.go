@@ -69,3 +69,15 @@ func TestHelp_ExportsLogsBeforeNodes(t *testing.T) {
 		t.Errorf("the example in --help runs %q, want %q", keys, want)
 	}
 }
+
+func TestHelp_FitsItsRows(t *testing.T) {
+	fits := func(path []string, limit int) {
+		_, help, _ := runBuffered(append(path, "--help"))
+		if rows := strings.Count(help, "\n"); rows > limit {
+			t.Errorf("%s --help prints %d rows, want at most %d: move details to the manual", path, rows, limit)
+		}
+	}
+	fits(nil, 50)
+	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil,
+		func(path []string, _ *cli.Command) { fits(path, 60) })
+}

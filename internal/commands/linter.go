@@ -21,11 +21,7 @@ import (
 // withConfigFlags appends --config and --no-config to flags.
 func withConfigFlags(flags ...cli.Flag) []cli.Flag {
 	return append(flags,
-		&cli.StringFlag{
-			Name: "config",
-			Usage: "use the configuration `FILE` for all captures, instead of the nearest " + config.FileName +
-				"; see \"config --help\"",
-		},
+		&cli.StringFlag{Name: "config", Usage: "use `FILE`, not the nearest " + config.FileName},
 		boolFlag("no-config",
 			"ignore configuration files; an untrusted capture can contain a file that hides findings"),
 	)

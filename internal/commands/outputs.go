@@ -28,8 +28,8 @@ type formatFlag struct {
 func newFormatFlag(formats []format.Format) cli.Flag {
 	return formatFlag{formats: formats, StringSliceFlag: &cli.StringSliceFlag{
 		Name: "format",
-		Usage: "print the result as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") +
-			" (default: text). Repeat the flag to write further formats to files",
+		Usage: "print as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") +
+			" (default: text); can be repeated",
 	}}
 }
 
@@ -40,7 +40,7 @@ func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
 	output := &cli.StringSliceFlag{
 		Name:    "output",
 		Aliases: []string{"o"},
-		Usage:   "write the result to `FILE`; without --format, the file extension selects the format",
+		Usage:   "write to `FILE`; its extension implies --format",
 		Action:  func(c *cli.Context, paths []string) error { return validateOutputPaths(c, paths...) },
 	}
 	return append(own, newFormatFlag(formats), output, quietFlag(), colorFlag())
