@@ -27,8 +27,8 @@ import (
 func (op *operator) dropRole(id int, role string) {
 	op.node(id).roles = op.node(id).rolesWithout(role)
 	op.reconfigure(id)
-	// The killed process still counts as alive, and the new one may exit before it has registered: see
-	// findings/restate-exits-on-a-wrong-metadata-address.sh.
+	// The killed process still counts as alive, and the new one may exit before it has registered.
+	// Restate 1.8.1 exits at random if one of its metadata addresses has no metadata server.
 	op.awaitRow(fmt.Sprintf("nodes WHERE plain_node_id = 'N%d' AND NOT has_%s_role", id, strings.ReplaceAll(role, "-", "_")))
 	op.awaitAlive(id)
 }
