@@ -100,6 +100,10 @@ func TestNew_KeepsReportOnSettingsAndPastedText(t *testing.T) {
 			"compose.yml": service + "    environment:\n" +
 				`      RESTATE_INGRESS__KAFKA_CLUSTERS: '[{name="acme",brokers=["acme:9092"]}]'` + "\n",
 		},
+		"variables that services share": {
+			"compose.yml": service + "    environment: &acme\n      RESTATE_BIND_PORT: acme\n" +
+				"  acme-2:\n    image: restatedev/restate:1.8.1\n    environment: {<<: *acme, RESTATE_NODE_NAME: acme}\n",
+		},
 		"a domain name": {
 			"compose.yml": service + "    environment: {RESTATE_ADVERTISED_ADDRESS: 'http://n1.acme.io:5122'}\n",
 		},

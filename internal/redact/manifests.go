@@ -9,6 +9,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
@@ -36,8 +37,17 @@ func (r *rewriter) learnContainers(configs []*serverconfig.Server) {
 }
 
 // redactManifests redacts a compose file or Kubernetes manifests. It writes each YAML document that
-// may affect a server in JSON syntax.
-func (r *rewriter) redactManifests(content []byte) (out []byte, err error) {
+// may affect a server in flow style. configs are the servers that content starts.
+func (r *rewriter) redactManifests(content []byte, configs []*serverconfig.Server) (out []byte, err error) {
+	r.origins, r.anchors = make(map[serviceVariable]int64), make(map[string]int)
+	for _, config := range configs {
+		for setting := range config.All() {
+			variable := serviceVariable{string(config.Container.Name), serverconfig.VariableForSetting(setting)}
+			if !config.IsSetInFile(setting) {
+				r.origins[variable] = config.Pos(setting).Offset
+			}
+		}
+	}
 	documents, err := serverconfig.ManifestJSON(content)
 	for _, document := range documents {
 		out = append(out, "---\n# may affect Restate\n"...) // the parser skips a document without that word
@@ -48,6 +58,37 @@ func (r *rewriter) redactManifests(content []byte) (out []byte, err error) {
 		out = []byte("services:\n  other:\n    image: other\n")
 	}
 	return out, err
+}
+
+// A serviceVariable identifies an environment variable of a Compose service.
+type serviceVariable struct{ service, name string }
+
+// redactEnvironment appends the environment of a Compose service to out, as a list of NAME=VALUE.
+// Services that share a definition through a YAML anchor still do, because it is reported only once.
+func (r *rewriter) redactEnvironment(out []byte, service string, environment gjson.Result) []byte {
+	var entries []string
+	environment.ForEach(func(key, value gjson.Result) bool {
+		assignment := value.Str
+		if environment.IsObject() {
+			assignment = key.Str + wording.If(value.Type != gjson.Null, "="+value.Str)
+		}
+		name, _, _ := strings.Cut(assignment, "=")
+		redacted := r.redactString(loadAllowlist().manifests["environment"], loadAllowlist().fields, assignment)
+		entry := string(gjson.AppendJSONString(nil, redacted))
+		origin, isSetting := r.origins[serviceVariable{service, name}]
+		// a list may assign a variable twice
+		definition := fmt.Sprint(origin, entry)
+		switch {
+		case r.anchors[definition] > 0 && isSetting:
+			entry = fmt.Sprintf("*v%d ", r.anchors[definition])
+		case isSetting:
+			r.anchors[definition] = len(r.anchors) + 1
+			entry = fmt.Sprintf("&v%d %s", r.anchors[definition], entry)
+		}
+		entries = append(entries, entry)
+		return r.chargeWork(1)
+	})
+	return fmt.Appendf(out, "[%s]", strings.Join(entries, ", "))
 }
 
 // redactEnvFile returns the redacted assignments of the variables in content that affect a server.
