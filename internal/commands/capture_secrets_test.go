@@ -30,8 +30,17 @@ var maskedRegistries = map[string]string{
 	"headers": `{"version": 1, "deployments_v2": [{"id": "dp_1", "sdk_version": "go/1", "delivery_options":
 		{"additional_headers": {"x/services": "«\"}]: hidden\\|<REDACTED>»", "name": "«hidden\\\"\"é|<REDACTED>»"}}}]}`,
 	"addresses": `{"version": 1, "deployments_v2": [
-		{"ty": {"Http": {"address": "https://«hidden:hid@den|REDACTED»@[::1]:9/a@b?«key=hidden#hidden|REDACTED»"}}},
-		{"ty": {"Http": {"address": "http://a/?«hidden@b|REDACTED»", "http_version": "HTTP/2.0"}}},
+		{"ty": {"Http": {"address": "https://«hidden:hid@den|REDACTED»@[::1]:9/«a?key=hidden#hidden|REDACTED»"}}},
+		{"ty": {"Http": {"address": "http://a/«?hidden|REDACTED»", "http_version": "HTTP/2.0"}}},
+		{"ty": {"Http": {"address": "http://a:1«#hidden|/REDACTED»"}}},
+		{"ty": {"Http": {"address": "http://a_b.example:9080"}}},
+		{"ty": {"Http": {"address": "http://a/«hook/hidden/|REDACTED»"}}},
+		{"ty": {"Http": {"address": "http://a/«;token=hidden|REDACTED»"}}},
+		{"ty": {"Http": {"address": "«http://a;token=hidden|<REDACTED>»"}}},
+		{"ty": {"Http": {"address": "«https://me:1234/hidden@a/|<REDACTED>»"}}},
+		{"ty": {"Http": {"address": "«https://me:1234?hidden@a/|<REDACTED>»"}}},
+		{"ty": {"Http": {"address": "«https://me:x@hidden/hidden@a/|<REDACTED>»"}}},
+		{"ty": {"Http": {"address": "«http://a?key=x@hidden|<REDACTED>»"}}},
 		{"ty": {"Http": {"address": "«http://me:hidden/hidden@a/|<REDACTED>»"}}}]}`,
 	"Kafka": `{"version": 1, "kafka_clusters": [{"name": "events", "properties": {"name": "«hidden|<REDACTED>»"}}],
 		"subscriptions": [["sub_1", {"id": "sub_1", "metadata": {"sink": "«0012|<REDACTED>»"},
@@ -130,6 +139,10 @@ func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 		"a log has an address": {
 			`within() { echo 'calling http://me:hidden@a/ failed'; }`,
 			"run_masked tail -c 9 log", "calling http://REDACTED@a/ failed\n", 0,
+		},
+		"a password has a slash": {
+			`within() { echo 'http://me:12/hid@den/hidden@a/ "http://b:1/","me@c"'; }`,
+			"run_masked tail -c 9 log", `http://REDACTED@a/ "http://b:1/","me@c"` + "\n", 0,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -236,6 +249,51 @@ func TestMaskedRegistry_ChangesOnlyTheFindingsOnSecrets(t *testing.T) {
 			_, _, got := runCLI(t, nil, "export", "-o", t.TempDir(), capture)
 			if want := "must not be put back"; !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
 				t.Errorf("export warns %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+// No report uses the path of an address, so that its mask changes no golden file.
+func TestMaskedRegistry_PathChangesNoReport(t *testing.T) {
+	t.Parallel()
+	dir, registry := captureWithPasswords(t)
+	addFile(t, registry, []byte(`{"version": 2, "deployments_v2": [
+		{"id": "dp_1", "ty": {"Http": {"address": "http://localhost:9080/hook/hidden/"}}},
+		{"id": "dp_2", "ty": {"Http": {"address": "http://localhost:9080/other"}}}]}`))
+	golden := []string{"--dir", t.TempDir(), "--root", filepath.Dir(dir), dir}
+	runCLI(t, nil, append([]string{"golden", "accept"}, golden...)...)
+	maskFile(t, registry)
+	if got := readFile(t, registry); !strings.Contains(got, `"http://localhost:9080/REDACTED"`) {
+		t.Errorf("the path is not masked:\n%s", got)
+	}
+	if code, report, _ := runCLI(t, nil, append([]string{"golden", "check"}, golden...)...); code != 0 {
+		t.Errorf("golden check exits with %d, want 0:\n%s", code, report)
+	}
+}
+
+func TestSecretsInSnapshot_FindsPasswordUntilMasked(t *testing.T) {
+	t.Parallel()
+	for address, want := range map[string]bool{
+		"https://me:hidden@a/":        true,
+		"https://me:1234/hidden@a/":   true,
+		"https://me:hidden/hidden@a/": true,
+		"https://me:hidden?hidden@a/": true,
+		"https://a/greeter@v1":        false,
+		"https://a:1/@scope/greeter":  false,
+		"https://a:1/?owner=me@b":     false,
+	} {
+		t.Run(address, func(t *testing.T) {
+			t.Parallel()
+			dir, registry := captureWithPasswords(t)
+			addFile(t, registry, fmt.Appendf(nil,
+				`{"version": 2, "deployments_v2": [{"id": "dp_1", "ty": {"Http": {"address": %q}}}]}`, address))
+			isReported := func() bool { return strings.Contains(reportedRules(t, dir), "secrets-in-snapshot") }
+			if got := isReported(); got != want {
+				t.Errorf("a secret is reported: %t, want %t", got, want)
+			}
+			if maskFile(t, registry); isReported() {
+				t.Error("a secret is reported after masking")
 			}
 		})
 	}

@@ -299,18 +299,24 @@ func decodeServiceRevision(name string, entry gjson.Result) ServiceRevision {
 	return service
 }
 
+// passwordPattern matches an address with a password, also if an unescaped "/", "?" or "#" in it makes
+// a URL parser take its start for a port. After a valid port, an "@" that begins a segment of the path,
+// or is in the query, does not count.
+var passwordPattern = text.LazyRegexp(`^\w+://[^/?#:\[]*:(\d*@|\d*[^\d/?#].*@|\d*/[^?#]*[^/?#]@)`)
+
 // decodeEndpoint sets Endpoint from the deployment's type, and records any secrets in its HTTP
 // address.
 func (d *Deployment) decodeEndpoint(endpoint text.Value) {
 	d.EndpointPos = endpoint.Pos()
-	parsed, err := url.Parse(endpoint.Get("Http.address").Str)
+	address := endpoint.Get("Http.address").Str
+	if passwordPattern().MatchString(address) {
+		d.Secrets = append(d.Secrets, Secret{Description: "password in the address", Pos: endpoint.Pos()})
+	}
+	parsed, err := url.Parse(address)
 	if err != nil || parsed.Host == "" {
 		return
 	}
 	d.Endpoint = text.CloneUntrusted(parsed.Scheme + "://" + parsed.Host)
-	if _, has := parsed.User.Password(); has {
-		d.Secrets = append(d.Secrets, Secret{Description: "password in the address", Pos: endpoint.Pos()})
-	}
 	for key := range parsed.Query() {
 		if documents.IsSecretParameter(key) {
 			d.Secrets = append(d.Secrets, Secret{
