@@ -59,7 +59,8 @@ type FailedRequest struct {
 	// or damaged.
 	OutputLost bool
 
-	readsNodeTable bool // see nodeTablePattern
+	readsNodeTable bool   // see nodeTablePattern
+	sampleFile     string // the base name of the output of a progress sample
 }
 
 // LacksRowsOf reports whether the result lacks the rows of node id, which is true of every node if
@@ -175,7 +176,7 @@ func (e *recordEntry) identifyRequest() FailedRequest {
 		node, kind := e.probe()
 		return FailedRequest{Kind: kind, Through: node}
 	case e.isSample:
-		return FailedRequest{Kind: documents.ProgressSample, Through: through}
+		return FailedRequest{Kind: documents.ProgressSample, Through: through, sampleFile: path.Base(e.samplePath())}
 	case e.keyMatch != nil && through != 0:
 		return FailedRequest{Kind: StoreProbe, Through: through}
 	case e.keyMatch != nil:
@@ -466,6 +467,11 @@ func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 		}
 	}
 	hasUptime := slices.ContainsFunc(c.Observations, func(o Observation) bool { return o.Uptime > 0 })
+	// The content of a sample does not tell which query it answers, so only the script's names can.
+	hasSample := func(request FailedRequest) bool {
+		return request.sampleFile != "" && c.HasInputFile(request.sampleFile)
+	}
+	hasNamedSamples := slices.ContainsFunc(c.Record.answered, hasSample)
 	return func(request *FailedRequest) bool {
 		switch name := request.fileName(); {
 		case request.Kind.IsStored():
@@ -473,6 +479,8 @@ func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 			return isCompactSchema || c.DocumentByKey(request.Key) != nil
 		case request.Kind == documents.SnapshotRepository:
 			return c.Repository != nil
+		case request.Kind == documents.ProgressSample:
+			return !hasNamedSamples || hasSample(*request)
 		case name == "" || c.HasInputFile(name):
 			return true
 		case request.Kind == LivenessProbe:

@@ -20,8 +20,12 @@ func (st *Status) MissingLiveState() string {
 	switch {
 	case st.Basis == MetadataOnly, st.Basis == ConfigFilesOnly, slices.ContainsFunc(st.evidence.NodeStates, isOmitted):
 		return "whether all nodes are up"
-	case st.PartitionsUnobserved, len(st.evidence.EffectivePartitions) == 0:
+	// An ingress read shows only that a leader works, and not whether a follower could take over.
+	case capture.Live == nil, len(capture.Live.Processors) == 0, len(st.evidence.EffectivePartitions) == 0:
 		return "the state of the partitions"
+	// Only the script takes samples, and only its manifest tells which requests failed or lost their files.
+	case capture.Progress != nil && capture.Record == nil:
+		return "whether it is complete, because it lacks capture.json"
 	}
 	return ""
 }

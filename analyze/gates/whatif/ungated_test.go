@@ -39,6 +39,9 @@ func TestUngatedRestart_OutageComesFirst(t *testing.T) {
 	}
 }
 
+// manifest is what the capture script writes beside its samples and ingress reads.
+var manifest = given.FailedQueries()
+
 // ungatedAdvice is what the text of whatif offers for a restart that it refuses.
 type ungatedAdvice struct{ allows, isConditional, waits, offersExit, hasPrice, namesLeavingNode bool }
 
@@ -75,8 +78,8 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 	var (
 		unset     = given.NoRepository
 		edited    = given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
-		advancing = given.Samples([]int{900, 700}, []int{950, 800})
-		stalled   = given.Samples([]int{900, 700}, []int{950, 700})
+		advancing = given.All(manifest, given.Samples([]int{900, 700}, []int{950, 800}))
+		stalled   = given.All(manifest, given.Samples([]int{900, 700}, []int{950, 700}))
 		parked    = given.Follower(func(p *evidence.ProcessorStatus) { p.BrokenReason = "trim_gap" })
 		// N4 has no replica, no vote and no records, so the cluster could do without it.
 		down = given.All(given.Down(4), given.Metadata("standby", 4),
@@ -104,9 +107,9 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 		{"that node has run for a minute", given.All(unset, restartedOften(4, time.Minute)), ungatedAdvice{allows: true}},
 		{"the node itself may be in a crash loop", given.All(unset, restartedOften(1, 30*time.Second)),
 			ungatedAdvice{allows: true}},
-		{"all ingresses respond", given.All(unset, given.IngressTimesOut()), ungatedAdvice{allows: true}},
-		{"a link is broken", given.All(unset, given.IngressTimesOut(4)), wait},
-		{"reads time out for no known reason", given.All(unset, given.IngressTimesOut(1)), wait},
+		{"all ingresses respond", given.All(unset, manifest, given.IngressTimesOut()), ungatedAdvice{allows: true}},
+		{"a link is broken", given.All(unset, manifest, given.IngressTimesOut(4)), wait},
+		{"reads time out for no known reason", given.All(unset, manifest, given.IngressTimesOut(1)), wait},
 		{"the follower advances", given.All(unset, advancing), wait},
 		{"the follower stands still", given.All(unset, stalled), ungatedAdvice{waits: true, offersExit: true, hasPrice: true}},
 		{"it stands still on a node that has just started", given.All(unset, stalled, justStarted), wait},
@@ -146,7 +149,7 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 func TestAddUngatedRestart_NamesBranchOfStep(t *testing.T) {
 	for name, replicas := range map[string]given.Fact{
 		"allowed":                   nil,
-		"the follower stands still": given.Samples([]int{900, 700}, []int{950, 700}),
+		"the follower stands still": given.All(manifest, given.Samples([]int{900, 700}, []int{950, 700})),
 	} {
 		t.Run(name, func(t *testing.T) {
 			capture := given.Cluster(t, given.Metadata("standby", 5), given.Removed(5), given.SealedOn(1, 2, 5),

@@ -1,12 +1,15 @@
 package cases_test
 
 import (
+	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testfile"
@@ -65,6 +68,48 @@ func TestGates_GiveNoYesWithoutLiveState(t *testing.T) {
 					t.Error("no export gets a yes with --assume-healthy, want at least one")
 				}
 			})
+		}
+	}
+}
+
+// A capture that refuses a change must not allow it once a file with live state is lost, with or
+// without the manifest, which would tell that the file is missing.
+func TestGates_GiveNoYesAfterLossOfLiveFiles(t *testing.T) {
+	for name, questions := range map[string][]string{
+		"restarts/node-catching-up/capture.tar.gz":    {"whatif --without N1", "upgrade --rollback-to 1.7.12"},
+		"layouts/one-node-killed/down.tar.gz":         {"whatif --without N1"},
+		"node-failures/slow-log-disk/stalled.tar.gz":  {"whatif --without n1"},
+		"grown/last-copy-is-in-memory/capture.tar.gz": {"whatif --without N2"},
+		"gates/one-worker-lacks-bucket.tar.gz":        {"whatif --without N1"},
+		"gates/sequencer-needed.tar.gz":               {"whatif --without N1"},
+		"lost-disks/emptied-server-restarted.tar.gz":  {"whatif --without N1"},
+		"upgrades/slow-migration.tar.gz":              {"whatif --without N1"},
+	} {
+		files := readFiles(t, testpath.Captures(name))
+		for lost := range files {
+			if path.Base(path.Dir(lost)) != "restatectl" {
+				continue
+			}
+			for _, bases := range [][]string{{path.Base(lost)}, {path.Base(lost), "capture.json"}} {
+				t.Run(name+" without "+strings.Join(bases, " and "), func(t *testing.T) {
+					t.Parallel()
+					dir, kept := t.TempDir(), maps.Clone(files)
+					maps.DeleteFunc(kept, func(file string, _ *fstest.MapFile) bool { return slices.Contains(bases, path.Base(file)) })
+					if err := os.CopyFS(dir, kept); err != nil {
+						t.Fatal(err)
+					}
+					for _, question := range questions {
+						if got := run(append(strings.Fields(question), dir)...); got.exit != 1 && got.exit != 3 {
+							t.Errorf("%s exits with %d, want 1 or 3:\n%s", question, got.exit, got.text)
+						}
+					}
+				})
+			}
+		}
+		for _, question := range questions {
+			if got := run(append(strings.Fields(question), testpath.Captures(name))...); got.exit != 1 && got.exit != 3 {
+				t.Errorf("%s exits with %d on all of %s, want 1 or 3:\n%s", question, got.exit, name, got.text)
+			}
 		}
 	}
 }
