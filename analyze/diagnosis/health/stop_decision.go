@@ -67,6 +67,9 @@ const (
 	TooLittleRedundancy Obstacle = "no-redundancy"
 	// UnknownAvailability means that the capture does not show whether the cluster stays available.
 	UnknownAvailability Obstacle = "unknown-availability"
+	// PossibleDataLoss means that the nodes may have the last copies of records. See
+	// Status.MayHoldLastCopies.
+	PossibleDataLoss Obstacle = "possible-data-loss"
 	// MissingEvidence means that a request of the capture failed, or that its input is unreadable.
 	MissingEvidence Obstacle = "lost-evidence"
 	// AbsentNode means that one of the nodes to be stopped is removed or unknown. Its server may be
@@ -102,6 +105,8 @@ type StopContext struct {
 	IsUnchecked   bool // the nodesets of the capture could not be checked, or a rule did not run
 	IsAbsent      bool // one of the nodes is not registered
 	IsUnstartable bool // one of the nodes is running, but would fail to start again
+	// MayHoldLastCopies is Status.MayHoldLastCopies for the nodes.
+	MayHoldLastCopies bool
 	// NeedsLiveState is Status.NeedsLiveState for a gate. It is false for a mere prediction, such as
 	// the fault tolerance.
 	NeedsLiveState bool
@@ -211,6 +216,7 @@ const (
 	GroundProhibition         Ground = "prohibition"
 	GroundUnstatedProhibition Ground = "unstated-prohibition"
 	GroundDataAtRisk          Ground = "data-at-risk"
+	GroundPossibleDataLoss    Ground = "possible-data-loss"
 	GroundUnreadySpares       Ground = "unready-spares"    // StopContext.AwaitedSpares
 	GroundDowntime            Ground = "downtime"          // the stop causes an outage
 	GroundPossibleDowntime    Ground = "possible-downtime" // the stop may cause an outage
@@ -295,6 +301,8 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return s.Has(SequencerDisputed) }, causedBy(SequencerDisputed)},
 	{GroundNeededDeadNodes, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return len(s.NeededDeadNodes) > 0 }, (*proposedStop).deadNodeReasons},
+	{GroundPossibleDataLoss, Undecided, PossibleDataLoss,
+		func(s *proposedStop) bool { return s.StopContext.MayHoldLastCopies }, causedBy(PossiblyWiped)},
 	// The evidence for ClaimRestartable includes that for ClaimDataSafe.
 	{GroundLostEvidence, Undecided, MissingEvidence,
 		func(s *proposedStop) bool { return s.LacksEvidence(ClaimRestartable) }, (*proposedStop).evidenceReasons},

@@ -46,6 +46,7 @@ func TestDecide_Decisions(t *testing.T) {
 		{"no live state", func(q *question) { q.StopContext.NeedsLiveState = true }, Undecided, NoLiveState},
 		{"no live state, and the node cannot restart",
 			func(q *question) { q.StopContext.NeedsLiveState, q.IsUnstartable = true, true }, No, CannotRestart},
+		{"may hold the last copies", func(q *question) { q.StopContext.MayHoldLastCopies = true }, Undecided, PossibleDataLoss},
 		{"node absent", func(q *question) { q.StopContext.IsAbsent = true }, Undecided, AbsentNode},
 		{"store defective", defective, No, StoreDefect},
 		{"outage", has(PartitionsUnavailable), No, CurrentOutage},

@@ -77,7 +77,8 @@ type waiver struct {
 // waivers maps each ground to what a restart for a repair may disregard. A reason whose ground is
 // not in the map always prevents the restart.
 var waivers = map[Ground]waiver{
-	GroundDataAtRisk: {all: true},
+	GroundDataAtRisk:       {all: true},
+	GroundPossibleDataLoss: {all: true},
 	// The capturing machine may only lack a route, which must not hold up a repair.
 	GroundUnconnectedNodes: {all: true},
 

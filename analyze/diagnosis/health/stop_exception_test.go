@@ -70,6 +70,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		blocks bool
 	}{
 		GroundDataAtRisk:       {func(*repairRestart) {}, isWaived},
+		GroundPossibleDataLoss: {func(r *repairRestart) { r.context.MayHoldLastCopies = true }, isWaived},
 		GroundUnconnectedNodes: {has(NodesUnconnected), isWaived},
 		GroundDowntime:         {func(r *repairRestart) { r.loss.Metadata = true }, isWaived},
 		GroundPossibleDowntime: {func(r *repairRestart) { r.loss.Uncertain, r.loss.Incomplete = true, true }, isWaived},

@@ -117,16 +117,16 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 // recorded in the log metadata, so a restart cannot change it.
 
 // isGateClosedByRisk reports whether the command whatif would refuse restarts at this point of the
-// plan because data is at risk. That is the case if the captured cluster has such a risk but no
-// outage, and no step so far is expected to end the risk.
+// plan because data is or may be at risk. That is the case if the captured cluster has such a risk but
+// no outage, and no step so far is expected to end the risk.
 func (m *model) isGateClosedByRisk() bool {
-	if !m.isAssessed() || !m.status.IsDataAtRisk() || m.status.Service == health.Outage {
+	if !m.isAssessed() || m.status.Service == health.Outage {
 		return false
 	}
-	if m.status.Has(health.UnderReplicated) {
+	if m.status.IsDataAtRisk() && m.status.Has(health.UnderReplicated) || m.status.Has(health.PossiblyWiped) {
 		return !m.hasDone(actions.TrimLogs)
 	}
-	return !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
+	return m.status.IsDataAtRisk() && !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
 }
 
 // mayRestartUngated reports whether a step may restart the given nodes although the command whatif

@@ -30,6 +30,7 @@ var obstacleClauses = map[health.Obstacle]string{
 	health.DataAtRisk:          "data is at risk",
 	health.TooLittleRedundancy: "that would cause an outage",
 	health.UnknownAvailability: "it is unknown whether the cluster would stay available",
+	health.PossibleDataLoss:    "the last copy of some records may go offline",
 	health.MissingEvidence:     "the capture is incomplete",
 	health.CannotRestart:       "a restart would fail",
 	health.NoLiveState:         "the capture lacks live state",

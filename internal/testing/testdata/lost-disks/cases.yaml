@@ -79,11 +79,23 @@
 - run: check --rule nodeset-* emptied-server-restarted.tar.gz
   exit: [0]
 
-# That is only a suspicion, and a stop loses no record, so the gates stay open.
+# N1 and N2 had the only copies of those records. N3 itself may stop, and a finished upgrade stops nothing.
 - run: whatif --without N1 emptied-server-restarted.tar.gz
+  exit: [3]
+  says: [last copy, N3 may have lost records, there is an exception]
+  json:
+    obstacle: possible-data-loss
+- run: whatif --assume-healthy --without N2 emptied-server-restarted.tar.gz
+  exit: [3]
+- run: whatif --without N3 emptied-server-restarted.tar.gz
   exit: [0]
+  never: [Exception, Do not stop]
 - run: upgrade --rollback-to 1.7.12 emptied-server-restarted.tar.gz
+  exit: [3]
+  says: [last copy, --trim-log]
+- run: upgrade --to 1.8.1 emptied-server-restarted.tar.gz
   exit: [0]
+  says: [DONE]
 
 # An outage after two disks were deleted. The cluster only ever ran Restate 1.8.1.
 - run: check two-disks-deleted/capture.tar.gz

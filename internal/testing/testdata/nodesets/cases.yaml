@@ -44,9 +44,13 @@
   exit: [3]
   json:
     'captures.0.health.conditions.#(kind=="possibly-wiped").nodes': [N3]
+- run: whatif --without N1 id-reused-empty-disk/after.tar.gz
+  exit: [1]
+  says: ['Exception: the repair needs this restart']
 - run: whatif --without N2 id-reused-empty-disk/after.tar.gz
-  exit: [0]
+  exit: [3]
   json:
+    obstacle: possible-data-loss
     'unreadable_segments.possible.#': 8
     'bootstraps.#.source': [unknown]
 
