@@ -8,6 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
@@ -58,6 +60,42 @@ func TestConsentReasons_Decisions(t *testing.T) {
 			}
 			if !strings.Contains(got, test.want) {
 				t.Errorf("ConsentReasons() = %q, want %q in them", got, test.want)
+			}
+		})
+	}
+}
+
+func TestPossibleLoss_NeedsConsentAndCountsAsWorse(t *testing.T) {
+	note := lint.Finding{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Note}
+	loss := note
+	loss.MayBeDataLoss = true
+	suppressed := loss
+	suppressed.Suppressed = &lint.Suppression{}
+	report := func(finding *lint.Finding) *golden.Golden {
+		g := &golden.Golden{State: new(statediff.State)}
+		if finding != nil {
+			g.Findings = []statediff.Record{statediff.RecordOf(finding)}
+		}
+		return g
+	}
+	for name, test := range map[string]struct {
+		accepted, current *lint.Finding
+		want              bool
+	}{
+		"it is new":                  {nil, &loss, true},
+		"it is no longer suppressed": {&suppressed, &loss, true},
+		"it is new and suppressed":   {nil, &suppressed, false},
+		"it was accepted":            {&loss, &loss, false},
+		"another note is new":        {nil, &note, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := mustCompare(t, report(test.accepted), report(test.current))
+			if got := d.ConsentReasons(); len(got) > 0 != test.want {
+				t.Errorf("ConsentReasons() = %q, want a reason: %t", got, test.want)
+			}
+			d.ApplyFilter(golden.OnlyNew)
+			if got := d.HasChanges(); got != test.want {
+				t.Errorf("HasChanges() = %t with OnlyNew, want %t", got, test.want)
 			}
 		})
 	}

@@ -49,6 +49,10 @@ var allNews = []news{
 		return e.hasProblem(lint.Error)
 	}},
 	{"has data at risk", "have data at risk", true, changed(dataBecame(statediff.DataAtRisk))},
+	{"may have lost data", "may have lost data", true, changed(hasPossibleLoss)},
+	{"may have lost data, and has no golden file", "may have lost data, and have no golden file", true, func(e *Entry) bool {
+		return e.State == golden.Missing && e.Changes() != nil && hasPossibleLoss(e.Changes())
+	}},
 	{"could not be compared", "could not be compared", false, inState(golden.Unreadable)},
 	{"has changed, and could not be checked", "have changed, and could not be checked", false, func(e *Entry) bool {
 		return e.Unchecked != nil
@@ -84,6 +88,10 @@ func hasNewError(d *golden.Difference) bool {
 	return slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool {
 		return golden.IsNewError(c) || c.Kind == statediff.FindingNewlyVisible && c.Severity == lint.Error && !c.Suppressed
 	})
+}
+
+func hasPossibleLoss(d *golden.Difference) bool {
+	return slices.ContainsFunc(d.Findings, golden.IsNewPossibleLoss)
 }
 
 func (e *Entry) hasProblem(severity lint.Severity) bool {

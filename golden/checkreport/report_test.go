@@ -39,6 +39,12 @@ func withNewFinding(name string, severity lint.Severity) *golden.Comparison {
 	return c
 }
 
+func withPossibleLoss(name string, state golden.ComparisonState) *golden.Comparison {
+	c := withNewFinding(name, lint.Note)
+	c.State, c.Findings[0].Finding.MayBeDataLoss = state, true
+	return c
+}
+
 func withHealth(name, fact, value string) *golden.Comparison {
 	c, change := matching(name), &statediff.FactChange{After: analyze.FactValue{Text: value}}
 	c.State = golden.Different
@@ -113,6 +119,10 @@ func TestReport_Headline_Decisions(t *testing.T) {
 		"a node is down":              {newReport(withHealth("a", statediff.ServiceFact, "degraded")), "failed: a is less healthy"},
 		"the cluster was restored":    {newReport(withRewind("a", false)), "failed: a went back to an earlier state"},
 		"a segment was deleted":       {newReport(withRewind("a", true)), "failed: a has lost logs or segments"},
+		"a new note may be a loss":    {newReport(withPossibleLoss("a", golden.Different)), "failed: a may have lost data"},
+		"a first report may show a loss": {
+			newReport(withPossibleLoss("a", golden.Missing)), "failed: a may have lost data, and has no golden file",
+		},
 		"three captures are unreadable": {
 			newReport(unreadable("a"), unreadable("b"), unreadable("c")), "failed: 3 captures could not be compared",
 		},

@@ -54,18 +54,19 @@ func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *
 	return problems
 }
 
-// add collects the unsuppressed errors and warnings of the capture in c, along with its
-// "Meanwhile:" text, which tells the operator what not to do. If the capture already has a golden
-// file, add only increments n.captures.
+// add collects the unsuppressed errors, warnings and possible losses of data of the capture in c,
+// along with its "Meanwhile:" text, which tells the operator what not to do. If the capture already
+// has a golden file, add only increments n.captures.
 func (n *newProblems) add(c *golden.Comparison) {
 	n.captures++
 	if c.Difference == nil || !c.IsNewReport {
 		return
 	}
 	isActive := func(r statediff.Record) bool { return !r.Suppressed }
+	mayBeDataLoss := func(f *lint.Finding) bool { return f.MayBeDataLoss }
 	findings, _ := statediff.SplitRecords(lists.Filter(c.FindingsOfKind(statediff.FindingNew), isActive))
 	for _, problem := range analyze.GroupProblems(findings) {
-		if problem.Severity < lint.Warning {
+		if problem.Severity < lint.Warning && !slices.ContainsFunc(problem.Findings(), mayBeDataLoss) {
 			continue
 		}
 		fingerprints := lists.Map(problem.Findings(), func(f *lint.Finding) string { return f.Fingerprint })
