@@ -287,8 +287,18 @@
   exit: [1]
   says: [storage compact]
 - run: whatif --replication 2 single-copy-before-a-trim/removed.tar.gz
+  exit: [1]
+  says: ['(?s)\ANO.*storage compact']
+  never: [config set]
+- run: whatif --replication 2 single-copy-before-a-trim/removed.tar.gz
+  exit: [1]
+  json: {obstacle: failed-precondition}
+# A flush raises the durable LSNs.
+- run: whatif --replication 2 single-copy-before-a-trim/removed.tar.gz
+  edit: [{files: '*.json', replace: '"durable_log_lsn":0', with: '"durable_log_lsn":855'}]
   exit: [0]
-  says: ['(?s)storage compact.*config set']
+  says: [config set --log-replication]
+  never: [storage compact]
 - run: upgrade --to 1.8.1 single-copy-before-a-trim/removed.tar.gz
   exit: [1]
   says: [storage compact]

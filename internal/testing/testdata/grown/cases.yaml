@@ -340,6 +340,15 @@
   exit: [0]
   says: ['(?is)(?:crash|\bkill|memory|flush|power).*Replace a node that cannot come back', '(?i)Start N1 with its existing']
 
+# The replication must wait for the snapshots if the only member has lost its records, but not if it is merely down.
+- run: whatif --replication 2 only-member-lost-data/capture.tar.gz
+  exit: [1]
+  says: [snapshots create]
+  never: [config set]
+- run: whatif --replication 2 last-copy-is-in-memory/capture.tar.gz
+  exit: [0]
+  says: ['(?s)precaution.*snapshots create']
+
 # Restate 1.7.12, grown from one node. The bucket refuses all requests, and N1 is down, so three replacement replicas stay in
 # "starting". after-the-step.tar.gz follows a failed snapshot of partition 2, which flushed its leader. A kill of both workers
 # then stopped partitions 0, 1 and 3 until N1 was back.
