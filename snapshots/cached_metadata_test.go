@@ -324,3 +324,14 @@ func TestBuildCachedMetadata_PrefersMoreRowsThenHigherVersion(t *testing.T) {
 		t.Errorf("buildCachedMetadata() chose %v, want v2, the newest table with both rows", got)
 	}
 }
+
+// The simulation uses the newer chains of the table, and skips a segment whose counts show no loss.
+func TestFinish_CountsMembersOfCachedLogsBesideTheDocument(t *testing.T) {
+	nodes := nodesJSON(storageJSON("read-write"), storageJSON("disabled"))
+	table := tableOf(t, documents.LiveLogs, 6, segmentRow(0, 1, 2), segmentRow(0, 2, 3))
+	s := builderOf(nodes, logsJSON(segmentJSON(1, "[1]"))).Finish(withTables(table))
+	got := *s.EffectiveMetadata().Logs.Get(0).Tail().Placement.MemberCounts
+	if want := (cluster.MemberCounts{Distinct: 2, Disabled: 1, Lost: 1}); got != want {
+		t.Errorf("MemberCounts = %+v, want %+v", got, want)
+	}
+}

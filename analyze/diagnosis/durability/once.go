@@ -61,8 +61,7 @@ func OncePerComposition[V any](m *Model, compute func(*snapshots.Segment) V) fun
 
 // compositionOf returns the composition of placement. kindOf numbers the kinds of members from 0.
 // ok is false if the nodeset lists a member twice, or if a kind or a count is too large for a
-// composition. It is also false if Placement.MemberCounts is not set, as in a node's cached copy of
-// the log metadata.
+// composition.
 func compositionOf(placement *snapshots.Placement, kindOf func(cluster.NodeID) int) (c composition, ok bool) {
 	c.replication = placement.Replication
 	for _, id := range placement.Nodeset {
