@@ -42,10 +42,14 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 		if s.Logs.endsBefore(loglet) {
 			later.NewMembers = append(later.NewMembers, nodeset...)
 		}
+		if !slices.ContainsFunc(nodeset, isAbsent) {
+			return false
+		}
+		isStored, isEffective := s.Logs.membersOf(loglet), effective.membersOf(loglet)
 		for _, id := range nodeset {
-			if isAbsent(id) && (hasLeft(id) || !s.Logs.lists(loglet, id)) && !s.noteIfJoined(id, pasted) {
+			if isAbsent(id) && (hasLeft(id) || !isStored(id)) && !s.noteIfJoined(id, pasted) {
 				found = true
-				if !effective.lists(loglet, id) {
+				if !isEffective(id) {
 					later.Unsettled = append(later.Unsettled, id)
 				}
 			}
@@ -133,15 +137,20 @@ func (l *Logs) untrimmedSegments(yield func(*Log, int) bool) {
 	}
 }
 
-// lists reports whether l has the segment of the given loglet, with the member in its nodeset.
-func (l *Logs) lists(id cluster.LogletID, member cluster.NodeID) bool {
-	log := l.Get(id.Log())
-	if log == nil {
-		return false
+// membersOf returns a predicate for the nodeset members of the given loglet, which is fast for a
+// nodeset of any length. It is false for every node if l lacks the segment.
+func (l *Logs) membersOf(id cluster.LogletID) func(cluster.NodeID) bool {
+	var members []cluster.NodeID
+	if log := l.Get(id.Log()); log != nil {
+		byIndex := func(s Segment, index cluster.SegmentIndex) int { return cmp.Compare(s.Index, index) }
+		if i, found := slices.BinarySearchFunc(log.Segments, id.Index(), byIndex); found {
+			members = lists.SortedUnion(log.Segments[i].Nodeset())
+		}
 	}
-	byIndex := func(s Segment, index cluster.SegmentIndex) int { return cmp.Compare(s.Index, index) }
-	i, found := slices.BinarySearchFunc(log.Segments, id.Index(), byIndex)
-	return found && slices.Contains(log.Segments[i].Nodeset(), member)
+	return func(member cluster.NodeID) bool {
+		_, found := slices.BinarySearch(members, member)
+		return found
+	}
 }
 
 // endsBefore reports whether the given loglet was created after l was read. Restate never deletes a

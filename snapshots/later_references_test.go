@@ -94,3 +94,15 @@ func TestFindLaterReferences_NamesNewMembers(t *testing.T) {
 		t.Errorf("NewMembers = %v, want %v", got, want)
 	}
 }
+
+// Only the last member of the new segment is absent.
+func TestFindLaterReferences_ReadsLongNodesetOfTableToItsEnd(t *testing.T) {
+	nodeset := "[" + strings.Repeat("N1, ", 2000) + "N2]"
+	table := tableOf(t, documents.LiveLogs, 6, segmentRow(0, 1, 2), strings.Replace(segmentRow(0, 2, 3), "[N1, N2]", nodeset, 1))
+	nodes := nodesJSON(storageJSON("read-write"), storageJSON("disabled"))
+	s := builderOf(nodes, logsJSON(segmentJSON(1, "[1,2]"))).Finish(withTables(table))
+	s.FindLaterReferences(nil)
+	if got := lists.Map(s.Later.Loglets, func(l *Loglet) string { return l.ID.String() }); !slices.Equal(got, []string{"0_2"}) {
+		t.Errorf("Loglets = %v, want 0_2", got)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -16,7 +17,7 @@ import (
 
 // BenchmarkTenTimesTheMembers detects costs of check that grow faster than the length of a nodeset.
 func BenchmarkTenTimesTheMembers(b *testing.B) {
-	check := func(members int) command {
+	check := func(b *testing.B, members int, hasTable bool) command {
 		nodeset := []byte("[1")
 		for id := 2; id <= members; id++ {
 			nodeset = strconv.AppendInt(append(nodeset, ','), int64(id), 10)
@@ -27,9 +28,20 @@ func BenchmarkTenTimesTheMembers(b *testing.B) {
 			b.Fatal("found no nodeset to replace")
 		}
 		files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: logs}}
+		if hasTable {
+			row := `[{"log_id":0,"segment_index":0,"base_lsn":1,"kind":"replicated","loglet_id":"0_0","sequencer":"N1:1",` +
+				`"replication":"{node: 2}","nodeset":"[N` + strings.ReplaceAll(string(nodeset[1:]), ",", ", N") +
+				`]","logs_metadata_version":1000}]`
+			files["sql-logs.json"] = &fstest.MapFile{Data: []byte(row)}
+		}
 		return restateLint(b, "check", "--no-config", writeCapture(b, files))
 	}
-	comparison{subject: check(20_000), reference: check(2_000), maxTime: 15}.run(b)
+	b.Run("documents", func(b *testing.B) {
+		comparison{subject: check(b, 20_000, false), reference: check(b, 2_000, false), maxTime: 15}.run(b)
+	})
+	b.Run("documents and the table logs", func(b *testing.B) {
+		comparison{subject: check(b, 80_000, true), reference: check(b, 8_000, true), maxTime: 15}.run(b)
+	})
 }
 
 // BenchmarkRefusal feeds the program input just past each limit, and decompression bombs, with 4 GiB
