@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"strings"
 	"testing"
 	"testing/fstest"
 
