@@ -185,7 +185,8 @@ func formatForFile(file string) string {
 
 // openOutputs prepares all outputs for writing, after checking that none of them would modify a
 // capture. The output files do not replace existing files until commitOutputs is called. If any
-// file cannot be created, openOutputs returns an error for each such file, and no file is changed.
+// file cannot be created, openOutputs returns an error for each such file, and leaves to
+// reportUnanswered the others that hold an earlier result.
 //
 // Files do not inherit the colors and width of a terminal on standard output.
 func (inv *invocation) openOutputs(options format.Options) error {
@@ -200,12 +201,13 @@ func (inv *invocation) openOutputs(options format.Options) error {
 	if errs.ErrorOrNil() == nil {
 		return nil
 	}
+	inv.outputs = lists.Filter(inv.outputs, func(out *output) bool { return out.file != nil })
 	for _, out := range inv.outputs {
-		if out.file != nil {
-			out.file.Discard()
-			out.file = nil
-		}
+		out.file.Discard()
+		out.file = nil
 	}
+	inv.outputs = lists.Filter(inv.outputs, func(out *output) bool { return pathExists(out.path) })
+	inv.hasOpenedOutputs = false
 	return errs
 }
 
