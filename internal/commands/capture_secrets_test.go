@@ -45,6 +45,8 @@ var maskedRegistries = map[string]string{
 	"Kafka": `{"version": 1, "kafka_clusters": [{"name": "events", "properties": {"name": "«hidden|<REDACTED>»"}}],
 		"subscriptions": [["sub_1", {"id": "sub_1", "metadata": {"sink": "«0012|<REDACTED>»"},
 		"sink": {"Service": {"name": "A"}}, "source": {"Kafka": {"cluster": "events", "topic": "t"}}}]]}`,
+	"metadata of services": `{"version": 1, "deployments_v2": [{"services": [{"name": "A", "metadata": {"key": "«hidden|<REDACTED>»"},
+		"handlers": [{"name": "run", "metadata": {"name": "«hidden|<REDACTED>»"}}]}]}]}`,
 	"fields of a later release": `{"version": 1, "keys": ["«hidden|<REDACTED>»", -1.5e3, true],
 		"deployments_v2": [{"ty": {"Http": {"auth": {"Basic": "«hidden|<REDACTED>»"}}}}]}`,
 }
@@ -139,6 +141,10 @@ func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 		"a log has an address": {
 			`within() { echo 'calling http://me:hidden@a/ failed'; }`,
 			"run_masked tail -c 9 log", "calling http://REDACTED@a/ failed\n", 0,
+		},
+		"an address has a query": {
+			`within() { printf '%s\n' '"GET \"https://a/x?sig=hidden&b=hidden\" failed. Why?"'; }`,
+			"run_masked tail -c 9 log", `"GET \"https://a/x?REDACTED\" failed. Why?"` + "\n", 0,
 		},
 		"a password has a slash": {
 			`within() { echo 'http://me:12/hid@den/hidden@a/ "http://b:1/","me@c"'; }`,
