@@ -8,20 +8,16 @@ import (
 )
 
 // consulted lists, for each kind of request of the capture script, the rules that do not require its
-// answer but can owe a finding to it, often by way of the cluster's status. For a stored document, it also
-// lists the rules that a node's cached copy does not satisfy. A law in internal/testing/laws
-// lets each request of the real captures fail, and names the rules that are missing.
+// answer but can owe a finding to it, often by way of the cluster's status. A law in
+// internal/testing/laws lets each request of the real captures fail, and names the rules that are missing.
 var consulted = []struct {
 	kind  documents.Kind
 	rules []string
 }{
 	{documents.NodesConfig, []string{
 		"fingerprint-mismatch", "log-store-foreign", "metadata-corrupt", "metadata-store-unusable",
-		"nodeset-removed-node", "nodeset-unknown-node",
 	}},
-	{documents.BifrostConfig, []string{
-		"metadata-corrupt", "metadata-store-unusable", "nodeset-removed-node", "nodeset-unknown-node", "role-missing",
-	}},
+	{documents.BifrostConfig, []string{"metadata-corrupt", "metadata-store-unusable", "role-missing"}},
 	{documents.PartitionTable, []string{"metadata-corrupt", "metadata-store-unusable"}},
 	{documents.EpochMetadata, []string{"trim-gap"}},
 	{documents.SchemaRegistry, []string{"metadata-store-unusable"}},

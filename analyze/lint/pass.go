@@ -93,15 +93,14 @@ func (p *Pass) callChecks(checks Checks) {
 }
 
 // requireAnswers marks the rule as undecided if a request failed for evidence that it requires or
-// consults, even if the rule ran on a part of the answer. A node's cached copy replaces a document
-// that the rule requires, but not one that it consults.
+// consults. That holds even if the rule ran on a part of the answer, or on a node's cached copy.
 func (p *Pass) requireAnswers() {
 	requests, ok := p.Model.(RequestLog)
 	if !ok {
 		return
 	}
 	for _, kind := range slices.Concat(p.rule.Requires, p.rule.Consults) {
-		if p.Snapshot.IsFromCache(kind) && !slices.Contains(p.rule.Consults, kind) {
+		if p.rule.AcceptsCachedMetadata && p.Snapshot.IsFromCache(kind) {
 			continue
 		}
 		if reason := requests.WhyUnanswered(kind); reason != "" && !p.isMissing(kind) {

@@ -26,6 +26,9 @@ var MetadataQuorum = &lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
 	Explains: []lint.Explanation{explains.BlocksReconfiguration},
+
+	AcceptsCachedMetadata: true,
+
 	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
 		repair.MetadataQuorum = true
 		if removedVoter := finding.Subject.Node; removedVoter != nil {

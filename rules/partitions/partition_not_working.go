@@ -36,13 +36,17 @@ var PartitionNotWorking = &lint.Rule{
 		Run:     checkPartitionNotWorking,
 	},
 
-	AcceptsPartialNodes: true,
+	AcceptsPartialNodes:   true,
+	AcceptsCachedMetadata: true,
 }
 
 func checkPartitionNotWorking(pass *diagnosis.Pass) {
 	pass.RequireUnderstood(documents.LiveProcessors)
 	inspect.RequireAssessment(pass)
 	pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
+	if pass.Health.Service == health.ServiceUnknown && pass.Snapshot.IsFromCache(documents.NodesConfig) {
+		pass.MarkUndecided("the SQL tables do not show whether the cluster accepts requests")
+	}
 	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 		if !isPartitionDown(pass, partition.ID) {
 			checkLeader(pass, partition)
