@@ -35,6 +35,8 @@ var discontinuities = map[string]timeline.Impact{
 	"history/restores/empty-volume.tar.zst/logs": timeline.ImpactOtherCluster,
 	"history/restores/empty-volumes.tar.zst":     timeline.ImpactOtherCluster,
 
+	"history/restores/later-crash.tar.zst/logs":                             timeline.ImpactOlderMetadata,
+	"history/restores/log-outgrows-snapshot.tar.zst/logs":                   timeline.ImpactOlderMetadata,
 	"history/restores/recent-logs.tar.zst/restored":                         timeline.ImpactOlderMetadata,
 	"history/restores/one-volume.tar.zst/restored-with-snapshots":           timeline.ImpactOlderMetadata,
 	"history/restores/volume-snapshot.tar.zst/restored-with-snapshots/logs": timeline.ImpactOlderMetadata,
