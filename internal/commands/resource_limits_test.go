@@ -141,7 +141,7 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			limit := 64<<10 + 192*size // six bytes name an unknown member, which gets a finding
+			limit := 64<<10 + 272*size // six bytes name an unknown member, whose finding takes 1.5 KB of JSON
 			for _, arguments := range [][]string{{"check", "--format=json"}, {"check", "--format=html"},
 				{"check", "--all"}, {"describe", "--format=json"}} {
 				if _, out, _ := runBuffered(append(arguments, dir)); len(out) > limit {
