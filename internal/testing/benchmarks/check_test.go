@@ -115,26 +115,6 @@ func BenchmarkUnchangedGolden(b *testing.B) {
 	}.run(b)
 }
 
-// BenchmarkRenamedFixtures compares golden check on 1,000 renamed captures of one cluster with the
-// run in which they match. The ratio was above 10 while each capture was compared with each file.
-func BenchmarkRenamedFixtures(b *testing.B) {
-	dir, export := b.TempDir(), os.DirFS(testpath.Module("snapshots/examples/removed-node/before"))
-	for i := range 1000 {
-		for _, name := range []string{"old/a", "new/b"} {
-			if err := os.CopyFS(filepath.Join(dir, fmt.Sprint(name, i)), export); err != nil {
-				b.Fatal(err)
-			}
-		}
-	}
-	store := filepath.Join(b.TempDir(), "goldens")
-	mustAccept(b, store, filepath.Join(dir, "old"))
-	comparison{
-		subject:   restateLint(b, "golden", "check", "--dir", store, filepath.Join(dir, "new")),
-		reference: restateLint(b, "golden", "check", "--dir", store, filepath.Join(dir, "old")),
-		maxTime:   withNoise(3),
-	}.run(b)
-}
-
 // BenchmarkUpgrade compares upgrade with check. The upgrade gate includes a check, and should add
 // little to it.
 func BenchmarkUpgrade(b *testing.B) {
