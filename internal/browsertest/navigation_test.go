@@ -96,9 +96,10 @@ func TestCopyButtons_SelectTextWithoutClipboard(t *testing.T) {
 
 func TestAnswer_NeedsNoTerminal(t *testing.T) {
 	tab := open(t, pageFrom(t, "upgrade", examples+"healthy.tar.gz", "--to", "1.8.1"))
-	assertText(t, tab, "main", `--rollback-to .*\s+Copy`, "--all")
+	assertText(t, tab, "main", "The full report", "--all")
 	do(t, tab, chromedp.Click(chromedp.CSS(".full summary")))
 	assertText(t, tab, ".full", "Script for the restarts", "")
+	assertText(t, tab, ".full", `--rollback-to .*\s+Copy`, "")
 }
 
 func TestCommands_KeepFlagsWholeOnPhone(t *testing.T) {
