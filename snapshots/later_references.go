@@ -37,13 +37,18 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 	}
 	later, effective := &s.Later, s.EffectiveMetadata().Logs
 	isAbsent := cluster.OncePerNode(func(id cluster.NodeID) bool { return s.Presence(id).IsAbsent() })
-	hasLeft := func(id cluster.NodeID) bool { return isAbsent(id) && !s.presenceIn(s.Nodes, id).IsAbsent() }
+	hasLeft := cluster.OncePerNode(func(id cluster.NodeID) bool {
+		return isAbsent(id) && !s.presenceIn(s.Nodes, id).IsAbsent()
+	})
 	hasLaterMember := func(loglet cluster.LogletID, nodeset []cluster.NodeID) (found bool) {
 		if s.Logs.endsBefore(loglet) {
 			later.NewMembers = append(later.NewMembers, nodeset...)
 		}
 		if !slices.ContainsFunc(nodeset, isAbsent) {
 			return false
+		}
+		if !slices.ContainsFunc(nodeset, hasLeft) && slices.Equal(nodeset, s.Logs.nodesetOf(loglet)) {
+			return false // the usual case: the table repeats the documents
 		}
 		isStored, isEffective := s.Logs.membersOf(loglet), effective.membersOf(loglet)
 		for _, id := range nodeset {
@@ -137,16 +142,20 @@ func (l *Logs) untrimmedSegments(yield func(*Log, int) bool) {
 	}
 }
 
-// membersOf returns a predicate for the nodeset members of the given loglet, which is fast for a
-// nodeset of any length. It is false for every node if l lacks the segment.
-func (l *Logs) membersOf(id cluster.LogletID) func(cluster.NodeID) bool {
-	var members []cluster.NodeID
+// nodesetOf returns the nodeset of the given loglet, or nil if l lacks the segment.
+func (l *Logs) nodesetOf(id cluster.LogletID) []cluster.NodeID {
 	if log := l.Get(id.Log()); log != nil {
 		byIndex := func(s Segment, index cluster.SegmentIndex) int { return cmp.Compare(s.Index, index) }
 		if i, found := slices.BinarySearchFunc(log.Segments, id.Index(), byIndex); found {
-			members = lists.SortedUnion(log.Segments[i].Nodeset())
+			return log.Segments[i].Nodeset()
 		}
 	}
+	return nil
+}
+
+// membersOf returns a predicate for nodesetOf, which is fast for a nodeset of any length.
+func (l *Logs) membersOf(id cluster.LogletID) func(cluster.NodeID) bool {
+	members := lists.SortedUnion(l.nodesetOf(id))
 	return func(member cluster.NodeID) bool {
 		_, found := slices.BinarySearch(members, member)
 		return found
