@@ -64,7 +64,7 @@ func (r *rewriter) redactManifests(content []byte, configs []*serverconfig.Serve
 type serviceVariable struct{ service, name string }
 
 // redactEnvironment appends the environment of a Compose service to out, as a list of NAME=VALUE.
-// Services that share a definition through a YAML anchor still do, because it is reported only once.
+// A variable that services share through a YAML anchor stays shared, so that check reports it once.
 func (r *rewriter) redactEnvironment(out []byte, service string, environment gjson.Result) []byte {
 	var entries []string
 	environment.ForEach(func(key, value gjson.Result) bool {

@@ -22,7 +22,7 @@ const (
 //
 // A series of exports compresses almost without bound, because its files repeat each other. A bomb
 // does so too, but it does harm through one huge file. So the size of the archive limits each file,
-// and the bytes of the files that were read whole are given back from a reserve.
+// and files that were read completely count against a separate allowance, reserveSize.
 type extractionBudget struct {
 	mu sync.Mutex
 	allowance
@@ -78,7 +78,7 @@ func (b *extractionBudget) chargeMember() error {
 	return nil
 }
 
-// chargeWindow deducts the window of a Zstandard decoder for good, and reports whether there was
+// chargeWindow permanently deducts the window of a Zstandard decoder, and reports whether there was
 // room for it. The reserve pays for a window of the usual size.
 func (b *extractionBudget) chargeWindow(bytes int64) bool {
 	b.mu.Lock()

@@ -37,8 +37,8 @@ func (st *Status) findFailedRequests() []LostEvidence {
 	return list
 }
 
-// hasLostNothing reports whether a failed request had no answer to give, as through a node that is
-// down, or was answered elsewhere.
+// hasLostNothing reports whether the capture lacks nothing because of a failed request. Either the
+// request could not succeed, for example because its node is down, or another attempt succeeded.
 func (st *Status) hasLostNothing(failed *evidence.FailedRequest) bool {
 	facts := st.evidence
 	switch node := facts.Node(failed.Through); {
