@@ -1,13 +1,14 @@
 package structure
 
 import (
+	"io"
 	"io/fs"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 
-	"restate-lint/docs"
+	"restate-lint/internal/commands"
 )
 
 // maxLinesWithoutContents is the length above which a page of the manual needs a table of contents.
@@ -57,10 +58,10 @@ func TestManual_LongPagesListTheirSections(t *testing.T) {
 	}
 }
 
-func TestManual_HasEverySectionThatTheProgramNames(t *testing.T) {
+func TestExplain_KnowsEveryTopicThatTheProgramNames(t *testing.T) {
 	isPrinted := regexp.MustCompile(`\.go$|^README\.md$|^(docs|rules/docs|internal/commands/help)/.*\.(md|sh|txt)$`)
 	concatenation := regexp.MustCompile(`"\s*\+\s*"`)
-	reference := regexp.MustCompile(`explain\s+([a-z-]+/[a-z0-9-]+)`)
+	reference := regexp.MustCompile(`(restate-lint\s+)?explain\s+([a-z][a-z0-9/-]*)`)
 	checked := 0
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || !isPrinted.MatchString(name) || strings.HasSuffix(name, "_test.go") ||
@@ -68,11 +69,17 @@ func TestManual_HasEverySectionThatTheProgramNames(t *testing.T) {
 			return err
 		}
 		// The planner appends the names of sections to its constant guideCommand.
-		source := strings.ReplaceAll(readModuleFile(t, name), "guideCommand", `"explain absent-nodes"`)
+		source := strings.ReplaceAll(readModuleFile(t, name), "guideCommand", `"restate-lint explain absent-nodes"`)
 		for _, match := range reference.FindAllStringSubmatch(concatenation.ReplaceAllString(source, ""), -1) {
+			program, topic := match[1], match[2]
+			if program == "" && !strings.Contains(topic, "/") {
+				continue // the ordinary verb
+			}
 			checked++
-			if topic, err := docs.Find(match[1]); topic == nil {
-				t.Errorf("%s refers to %s, want a section of the manual (error: %v)", name, match[1], err)
+			var stderr strings.Builder
+			environment := commands.Environment{Stdout: io.Discard, Stderr: &stderr, Getenv: os.Getenv}
+			if code := commands.Run([]string{"explain", topic}, environment); code != 0 {
+				t.Errorf("%s: explain %s exits with %d, want 0:\n%s", name, topic, code, &stderr)
 			}
 		}
 		return nil
@@ -81,7 +88,7 @@ func TestManual_HasEverySectionThatTheProgramNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	if checked == 0 {
-		t.Error("found no reference to a section, want at least one")
+		t.Error("found no reference to a topic, want at least one")
 	}
 }
 
