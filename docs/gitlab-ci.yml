@@ -12,7 +12,7 @@ golden:
     - git clone --quiet "$LINTER_REPOSITORY" .restate-lint
     - git -C .restate-lint checkout --quiet "$LINTER_COMMIT"
     - |
-      if ! "./.restate-lint-$LINTER_COMMIT" --version 2>/dev/null; then
+      if ! [ -s ".restate-lint-$LINTER_COMMIT" ] || ! "./.restate-lint-$LINTER_COMMIT" --version 2>/dev/null; then
         go build -C .restate-lint -o restate-lint .
         mv .restate-lint/restate-lint ".restate-lint-$LINTER_COMMIT"
       fi

@@ -80,6 +80,7 @@ go() { echo built; printf '#!/bin/sh\n[ "$1" = --version ] || echo ran %s\n' "$L
 		{"a", "", "ran a\n"},
 		{"b", "", "built\nran b\n"},
 		{"b", `printf '\177ELF\0' >.restate-lint-b`, "built\nran b\n"}, // the cache was cut short
+		{"b", ": >.restate-lint-b", "built\nran b\n"},                  // a shell runs an empty file with success
 		{"b", "", "ran b\n"},
 	} {
 		script := tools + "mkdir -p cache; rm -rf job; cp -R cache job; cd job\n" +
