@@ -26,6 +26,11 @@ type news struct {
 // allNews is ordered from the worst news to the least. The last one applies to every entry.
 var allNews = []news{
 	{"has an outage", "have an outage", true, changed((*golden.Difference).IsOutage)},
+	{"has an outage, and no golden file", "have outages, and no golden file", true, func(e *Entry) bool {
+		return e.Danger == golden.Outage && e.State == golden.Missing
+	}},
+	{"has an outage, and could not be compared", "have outages, and could not be compared", true, uncompared(golden.Outage)},
+	{"has lost data, and could not be compared", "have lost data, and could not be compared", true, uncompared(golden.DataLost)},
 	{"has lost data", "have lost data", true, changed(dataBecame(statediff.DataLost))},
 	{"is of another cluster", "are of other clusters", true, changed((*golden.Difference).IsOtherCluster)},
 	{"has lost logs or segments", "have lost logs or segments", true, changed(func(d *golden.Difference) bool {
@@ -34,10 +39,12 @@ var allNews = []news{
 	{"went back to an earlier state", "went back to an earlier state", true, changed(func(d *golden.Difference) bool {
 		return d.IsOlder() || !d.Rewind.IsZero()
 	})},
-	{"has a new error, and data is at risk", "have new errors, and data is at risk", true,
-		changed(func(d *golden.Difference) bool {
-			return hasNewError(d) && dataBecame(statediff.DataAtRisk)(d) || slices.ContainsFunc(d.Findings, golden.IsHiddenError)
-		})},
+	{"has a new error, and data is at risk", "have new errors, and data is at risk", true, func(e *Entry) bool {
+		return changed(func(d *golden.Difference) bool {
+			isAtRisk := e.Danger == golden.DataAtRisk || dataBecame(statediff.DataAtRisk)(d)
+			return hasNewError(d) && isAtRisk || slices.ContainsFunc(d.Findings, golden.IsHiddenError)
+		})(e)
+	}},
 	{"has a new error", "have new errors", true, changed(hasNewError)},
 	{"may have lost records", "may have lost records", true, changed(func(d *golden.Difference) bool {
 		return slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.Kind == statediff.FindingSealedEmpty })
@@ -52,6 +59,9 @@ var allNews = []news{
 	{"may have lost data", "may have lost data", true, changed(hasPossibleLoss)},
 	{"may have lost data, and has no golden file", "may have lost data, and have no golden file", true, func(e *Entry) bool {
 		return e.State == golden.Missing && e.Changes() != nil && hasPossibleLoss(e.Changes())
+	}},
+	{"has changed while data is at risk", "have changed while data is at risk", true, func(e *Entry) bool {
+		return e.Danger == golden.DataAtRisk && changed(removesNode)(e)
 	}},
 	{"could not be compared", "could not be compared", false, inState(golden.Unreadable)},
 	{"has changed, and could not be checked", "have changed, and could not be checked", false, func(e *Entry) bool {
@@ -68,6 +78,17 @@ var allNews = []news{
 
 func inState(state golden.ComparisonState) func(*Entry) bool {
 	return func(e *Entry) bool { return e.State == state }
+}
+
+// uncompared returns a condition for a cluster in the given danger that has no usable golden file.
+func uncompared(danger golden.Danger) func(*Entry) bool {
+	return func(e *Entry) bool { return e.Danger == danger && e.State != golden.Different }
+}
+
+func removesNode(d *golden.Difference) bool {
+	return slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
+		return e.Kind == analyze.NodeEntity && e.Fact == "" && e.Entities[0].After.Text == ""
+	})
 }
 
 // changed returns a condition that applies the given one to the Changes from a golden file.
@@ -114,6 +135,21 @@ func byUrgency(entries []*Entry) [][]*Entry {
 func (r *Report) ShowsHarm() bool {
 	failures := r.Failures()
 	return len(failures) > 0 && allNews[failures[0].urgency()].isHarm
+}
+
+// Harm returns a clause such as "has an outage" if the entry fails because its cluster is damaged,
+// and otherwise "".
+func (e *Entry) Harm() string {
+	n := allNews[e.urgency()]
+	return wording.If(n.isHarm && e.State != golden.Matching, n.singular)
+}
+
+// HarmLine returns the headline, as a line for the end of a log, if r.ShowsHarm, and otherwise "".
+func (r *Report) HarmLine() string {
+	if !r.ShowsHarm() {
+		return ""
+	}
+	return "Failed: " + r.headline() + "\n"
 }
 
 // headline returns why the run fails, the worst news first, such as "captures/prod has a new
