@@ -159,6 +159,29 @@ func completeSteps(problem *analyze.Problem, plan []actions.Step) {
 	}
 }
 
+// dropUnrelatedSteps cuts the Steps of each finding that can wait after the last step that the
+// finding asks for. What follows in the plan repairs other problems, as does the step that ends the
+// plan, to which the planner assigns the goals that it leaves out. The arguments are the results of
+// link.
+func (index *goalIndex) dropUnrelatedSteps(first, later []actions.Step) {
+	if len(first)+len(later) == 0 {
+		return
+	}
+	isOwn := func(f *lint.Finding, step actions.Step) bool {
+		asksForStep := func(goal int) bool { return index.goals[goal].Actions.Has(step.Action) }
+		return step.Number == 0 || slices.ContainsFunc(index.byFinding[f], asksForStep)
+	}
+	planned := *index.result
+	planned.Steps, planned.LaterSteps = first, later
+	for _, entry := range NewOutline(&planned).Minor {
+		for _, f := range entry.Problem.Findings() {
+			for len(f.Steps) > 0 && !isOwn(f, f.Steps[len(f.Steps)-1]) {
+				f.Steps = f.Steps[:len(f.Steps)-1]
+			}
+		}
+	}
+}
+
 // anyLists reports whether one of the given findings lists, in its Steps, a step with the same
 // number as step.
 func anyLists(findings []*lint.Finding, step actions.Step) bool {

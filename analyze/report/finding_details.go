@@ -103,19 +103,29 @@ func (p *ProblemList) addFinding(f *lint.Finding, lines map[text.Position]text.L
 	for _, detail := range detailsWithoutSteps(f, p.describeEvidence) {
 		p.AddItem(gutter+1, width, label(detail[0]), detail[1])
 	}
-	var numbers []uint32
-	for _, step := range f.Steps {
-		if step.Number > 0 {
-			numbers = append(numbers, uint32(step.Number))
-		}
-	}
-	if len(numbers) > 0 {
-		p.AddItem(gutter+1, width, label("fix"), wording.NounWithIDs("step", numbers), " of the remediation")
+	if steps := NamePlanSteps(f.Steps); steps != "" {
+		p.AddItem(gutter+1, width, label("fix"), steps, " of the remediation")
 	}
 	if own := unnumbered(f.Steps); len(own) > 0 {
 		p.AddItem(gutter+1, 0, label("remediation")).NoWrap = true
 		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: gutter + 3, Plan: page.NewPlan(own, nil)})
 	}
+}
+
+// NamePlanSteps returns a phrase such as "steps 1 and 3" for those of steps that are in the numbered
+// plan, or "" if none is.
+func NamePlanSteps(steps []actions.Step) string {
+	var numbers []uint32
+	for _, step := range steps {
+		if step.Number > 0 {
+			numbers = append(numbers, uint32(step.Number))
+		}
+	}
+	if len(numbers) == 0 {
+		return ""
+	}
+	slices.Sort(numbers)
+	return wording.NounWithIDs("step", slices.Compact(numbers))
 }
 
 // describeEvidence formats e with its position. Evidence with a nodeset takes the form "loglet 0_8
