@@ -64,6 +64,17 @@ type StopAnswer struct {
 	Obstacle health.Obstacle
 }
 
+// NotSimulated is the StopAnswer for a stop that the Layout had no time to simulate. The gate, which
+// simulates only that stop, may refuse it.
+var NotSimulated = StopAnswer{health.Undecided, health.IncompleteCheck}
+
+func newStopAnswer(decision health.Decision) StopAnswer {
+	if decision.Loss.Incomplete && decision.Answer != health.No {
+		return NotSimulated
+	}
+	return StopAnswer{decision.Answer, decision.Obstacle}
+}
+
 // MarshalText returns a key such as "no/data-at-risk".
 func (a StopAnswer) MarshalText() ([]byte, error) {
 	return []byte(string(a.Answer) + "/" + string(a.Obstacle)), nil

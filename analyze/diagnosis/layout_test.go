@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
@@ -101,6 +102,31 @@ func TestFillLayout_OmitsForecastsForVeryLargeClusters(t *testing.T) {
 	}
 	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 100, Segments: 1, Logs: 4000}); forecasts > 0 {
 		t.Errorf("a very large cluster has %d forecasts, want none", forecasts)
+	}
+}
+
+func TestFillLayout_HasTheGatesAnswersWithoutForecasts(t *testing.T) {
+	c := testcluster.Cluster{Nodes: 1100, Segments: 1, Logs: 4}
+	s, err := load.ReadFS("made up", c.FS(), c.MetadataFiles()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := invariant.Check(t, s, nil, analyze.Options{})
+	if result.FillLayout(); result.Layout.Failures != nil {
+		t.Fatal("the cluster has forecasts, want one that is too large for them")
+	}
+	simulated := 0
+	for id, stop := range result.Layout.Stops {
+		if stop == diagnosis.NotSimulated {
+			continue
+		}
+		simulated++
+		if want := result.MayStop(new(sim.Budget), id); stop.Answer != want.Answer || stop.Obstacle != want.Obstacle {
+			t.Fatalf("the layout has %v for %v, want %s/%s", stop, id, want.Answer, want.Obstacle)
+		}
+	}
+	if simulated == 0 {
+		t.Error("no node has an answer of its own")
 	}
 }
 

@@ -1,6 +1,9 @@
 package browsertest
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -70,6 +73,44 @@ func TestFindings_FilterByID(t *testing.T) {
 			t.Errorf("the filter %q shows\n%s\nwant %q", query, got, want)
 		}
 	}
+}
+
+// The finding lists only 12 of its 32 segments. So short a page has no filter, so the test adds one.
+func TestFindings_FilterFindsWhatIsNotListed(t *testing.T) {
+	file := pageOf(t, testdata+"absent-members/every-fourth-log.tar.gz")
+	content, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const section = `<section class="findings">`
+	content = bytes.Replace(content, []byte(section), []byte(section+`<div class="filter"><input></div>`), 1)
+	if err := os.WriteFile(file, content, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	tab := open(t, file)
+	for query, want := range map[string]bool{"124_0": true, "log 124": true, "124_1": false, "log 123": false} {
+		hidden := do(t, tab, chromedp.Evaluate[bool](`{ const input = document.querySelector(".filter input");
+			input.value = "`+query+`"; input.dispatchEvent(new Event("input")); document.querySelector(".problem").hidden }`))
+		if hidden == want {
+			t.Errorf("the filter %q shows the finding: %t, want %t", query, !hidden, want)
+		}
+	}
+}
+
+func TestMap_UnknownNodesetsAreNotZero(t *testing.T) {
+	directory := large(t, 3, 4)
+	if err := os.Remove(filepath.Join(directory, "sql-logs.json")); err != nil {
+		t.Fatal(err)
+	}
+	tab := open(t, pageOf(t, directory))
+	do(t, tab, chromedp.Click(chromedp.CSS(`[data-node="N1"] button`)))
+	assertText(t, tab, ".detail", "^N1", "0 open nodesets")
+}
+
+func TestMap_WarnsOfPairsThatWereNotSimulated(t *testing.T) {
+	tab := open(t, pageOf(t, large(t, 150, 150)))
+	do(t, tab, chromedp.Evaluate[any](`for (const id of ["N120", "N140"]) document.querySelector("[data-node=" + id + "]").click()`))
+	assertText(t, tab, ".summary", "Do not stop N120 and N140 together before whatif allows it", "")
 }
 
 func TestFindings_ShowOnlyTheirOwnSteps(t *testing.T) {

@@ -28,6 +28,8 @@ type htmlMap struct {
 	Unresponsive   []cluster.NodeID
 	// HasManyPartitions is set if a table with a column for each partition would be too wide.
 	HasManyPartitions bool
+
+	isDamaged bool // the layout may lack nodes, logs or partitions
 }
 
 // An htmlDomain groups the nodes of one zone or region. Domain is a selector such as "zone:eu.a"
@@ -84,7 +86,13 @@ func (m *htmlMap) ScriptData() any {
 	for _, failure := range layout.Failures {
 		warnings[failure.Stop] = newStopWarning(failure.Stop, "{nodes}")
 	}
-	return map[string]any{"layout": &layout, "warnings": warnings, "hasDownNodes": len(m.Unresponsive) > 0}
+	data := map[string]any{
+		"layout": &layout, "warnings": warnings, "hasDownNodes": len(m.Unresponsive) > 0, "isDamaged": m.isDamaged,
+	}
+	if layout.Incomplete {
+		data["notSimulated"] = newStopWarning(diagnosis.NotSimulated, "{nodes}")
+	}
+	return data
 }
 
 // IsWide reports whether the table has so many partitions that its columns must be narrow.
@@ -103,6 +111,7 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 		Metadata:          result.Health.Metadata.State,
 		HasManyPartitions: len(result.Layout.Partitions) > maxPartitionColumns,
 		Unresponsive:      result.Health.Unresponsive,
+		isDamaged:         result.Snapshot != nil && result.Snapshot.HasDamagedTopology(),
 	}
 	clusterMap.Warnings = stopWarnings(result.Layout)
 	clusterMap.PlanStopsNodes = slices.ContainsFunc(slices.Concat(result.Steps, result.LaterSteps),
@@ -251,6 +260,8 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 		return "writes to " + wording.Count(len(forecast.Logs), "log") + more, true
 	case forecast.Uncertain:
 		return "unknown", false
+	case len(forecast.Paused) > 0:
+		return "a pause", false
 	}
 	return "nothing", false
 }

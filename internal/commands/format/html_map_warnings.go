@@ -38,6 +38,10 @@ var obstacleClauses = map[health.Obstacle]string{
 
 // newStopWarning returns the warning against stopping nodes, or nil if the answer is yes.
 func newStopWarning(stop diagnosis.StopAnswer, nodes string) *stopWarning {
+	if stop == diagnosis.NotSimulated {
+		const reason = " before whatif allows it: the cluster is too large to simulate every failure."
+		return &stopWarning{"ask whatif", "Do not stop " + nodes + reason, page.Amber}
+	}
 	reason := wording.If(obstacleClauses[stop.Obstacle] != "", ": "+obstacleClauses[stop.Obstacle]) + "."
 	switch stop.Answer {
 	case health.Yes:

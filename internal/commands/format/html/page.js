@@ -25,7 +25,7 @@
   // of their failure or restart. All impacts and warnings are looked up in the forecasts of the
   // report's layout. The script decides nothing.
   function initMap(map) {
-    const { layout, warnings, hasDownNodes } = JSON.parse(map.querySelector("script").textContent);
+    const { layout, warnings, notSimulated, hasDownNodes, isDamaged } = JSON.parse(map.querySelector("script").textContent);
     const nodeIDs = layout.nodes.map(n => n.node);
     const partitions = new Map(layout.partitions.map(p => [String(p.partition), p]));
     const keyOf = nodes => [...nodes].sort((a, b) => nodeIDs.indexOf(a) - nodeIDs.indexOf(b)).join(" ");
@@ -67,17 +67,20 @@
     }
 
     // selectionWarnings returns the warnings against stopping the selected nodes, as elements. A
-    // pair without a forecast of its own has the warnings of its two nodes.
+    // pair without a forecast of its own has the warnings of its two nodes, and one more if it may
+    // not have been simulated.
     function selectionWarnings() {
       const own = failures.get(selectedDomain || keyOf(selectedNodes));
       const forecasts = own ? [own] : selectedNodes.map(id => failures.get(id));
+      const toElement = ({ text, colour }, nodes) =>
+        Object.assign(document.createElement("b"), { className: colour, textContent: text.replace("{nodes}", () => nodes) + " " });
+      const ofPair = notSimulated && !own && selectedNodes.length > 1 ? [toElement(notSimulated, joinAnd(selectedNodes) + " together")] : [];
       return [...new Set(forecasts.map(f => f.stop))].filter(stop => warnings[stop]).map(stop => {
         const ids = forecasts.filter(f => f.stop === stop).flatMap(f => f.nodes);
         const isOnlyTogether = selectedNodes.every(id => failures.get(id).stop !== stop);
         const nodes = selectedDomain ? selectedDomain.replace(":", " ") : joinAnd(ids) + (isOnlyTogether ? " together" : "");
-        const { text, colour } = warnings[stop];
-        return Object.assign(document.createElement("b"), { className: colour, textContent: text.replace("{nodes}", () => nodes) + " " });
-      });
+        return toElement(warnings[stop], nodes);
+      }).concat(ofPair);
     }
 
     // describeFailure promises that partitions stay available only if there is no warning.
@@ -107,7 +110,8 @@
       const both = failureImpact([selectedNodes[0], id], "");
       const added = both.partitions.filter(p => !first.partitions.includes(p));
       const losesMetadata = both.metadata && !first.metadata;
-      cell.classList.toggle("red", added.length > 0 || losesMetadata);
+      const losesLogs = both.logs && !both.partitions.length;
+      cell.classList.toggle("red", added.length > 0 || losesMetadata || losesLogs);
       const mayLoseMore = both.unknown && both.partitions.length + alreadyUnavailable < partitions.size;
       const isChip = !!cell.closest(".chip");
       if (added.length && isChip) {
@@ -115,7 +119,7 @@
       } else if (added.length) {
         cell.textContent = formatPartitions(added, maxListedInRow) + (losesMetadata ? "; metadata" : "") + (mayLoseMore ? ", perhaps more" : "");
       } else {
-        cell.textContent = losesMetadata ? "metadata" : both.unknown ? "unknown" : both.paused.length ? "a pause" : isChip ? "0" : "nothing else";
+        cell.textContent = losesMetadata ? "metadata" : losesLogs ? "logs" : both.unknown ? "unknown" : both.paused.length ? "a pause" : isChip ? "0" : "nothing else";
       }
     }
 
@@ -200,9 +204,11 @@
     function describeNode(node) {
       const led = layout.partitions.filter(p => p.leader === node.node).map(p => p.partition);
       const nodesets = layout.partitions.filter(p => p.nodeset?.includes(node.node)).length;
+      const isKnown = field => !isDamaged && layout.partitions.length > 0 && layout.partitions.every(p => p[field]);
       return [
         node.node + (node.name ? ` (${node.name})` : ""), node.release && `Restate ${node.release}`, node.address, node.roles?.join(", "),
-        led.length ? `leads ${formatPartitions(led)}` : "leads no partition", `in ${count(nodesets, "open nodeset")}`,
+        led.length ? `leads ${formatPartitions(led)}` : isKnown("leader") && "leads no partition",
+        isKnown("nodeset") ? `in ${count(nodesets, "open nodeset")}` : nodesets && `in at least ${count(nodesets, "open nodeset")}`,
       ].filter(Boolean).join(" · ");
     }
 
@@ -265,15 +271,17 @@
   }
 
   // searchTerms returns a test for each term of a query. "log 2" and "partition 2" are one term
-  // each, which also matches "logs 0-3". An id such as "n1" or "1_2" must be a whole word.
+  // each, which also matches "logs 0-3". An id such as "n1" must be a whole word. The loglet "1_2"
+  // also matches "1_0-3".
   function searchTerms(query) {
-    const terms = query.toLowerCase().matchAll(/\b(log|partition)s? +(\d+)\b|(?:loglet +)?\b(n\d+|\d+_\d+)\b|\S+/g);
-    return [...terms].map(([word, noun, number, id]) => {
-      if (id) return text => new RegExp(`\\b${id}\\b`).test(text);
+    const terms = query.toLowerCase().matchAll(/\b(log|partition)s? +(\d+)\b|(?:loglet +)?\b(\d+)_(\d+)\b|\b(n\d+)\b|\S+/g);
+    const hasNumber = (ranges, number) => [...ranges].some(([, first, last]) => +first <= +number && +number <= +(last ?? first));
+    return [...terms].map(([word, noun, number, log, index, node]) => {
+      if (node) return text => new RegExp(`\\b${node}\\b`).test(text);
+      if (log) return text => hasNumber(text.matchAll(new RegExp(`\\b${log}_(\\d+)(?:-(\\d+))?\\b`, "g")), index);
       if (!noun) return text => text.includes(word);
       const lists = new RegExp(`\\b${noun}s?[\\s/]((?:\\d+(?:-\\d+)?\\b(?:, | and )?)+)`, "g");
-      return text => [...text.matchAll(lists)].flatMap(([, list]) => [...list.matchAll(/(\d+)(?:-(\d+))?/g)])
-        .some(([, first, last]) => +first <= +number && +number <= +(last ?? first));
+      return text => [...text.matchAll(lists)].some(([, list]) => hasNumber(list.matchAll(/(\d+)(?:-(\d+))?/g), number));
     });
   }
 
