@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -47,5 +48,17 @@ func TestNewReplicationReport_NamesDangerOfAbsentMember(t *testing.T) {
 				t.Errorf("the report warns of losing acknowledged writes: %t, want %t:\n%s", got, test.warns, text)
 			}
 		})
+	}
+}
+
+// N3 came back with an empty disk, which this capture cannot tell from downtime.
+func TestNewReplicationReport_GivesNoYesIfRecordsMayBeLost(t *testing.T) {
+	capture := testcapture.Open(t, "lost-disks/emptied-server-restarted.tar.gz")
+	for _, copies := range []uint8{1, 2, 3} {
+		r := must(whatif.NewReplicationReport("", capture, invariant.IdleRules(), cluster.Replication{Node: copies}, nil))
+		if r.Decide() != health.Undecided || r.Obstacle != health.PossibleDataLoss {
+			t.Errorf("the answer for %d copies is %v with the obstacle %q, want %v with %q",
+				copies, r.Decide(), r.Obstacle, health.Undecided, health.PossibleDataLoss)
+		}
 	}
 }

@@ -90,6 +90,15 @@
 - run: whatif --without N3 emptied-server-restarted.tar.gz
   exit: [0]
   never: [Exception, Do not stop]
+- run: whatif --replication 3 emptied-server-restarted.tar.gz
+  exit: [3]
+  says: [last copy, N3 may have lost records]
+  never: [config set]
+  json:
+    obstacle: possible-data-loss
+- run: whatif --replication 1 emptied-server-restarted.tar.gz
+  exit: [3]
+  never: [config set]
 - run: upgrade --rollback-to 1.7.12 emptied-server-restarted.tar.gz
   exit: [3]
   says: [last copy, --trim-log]
