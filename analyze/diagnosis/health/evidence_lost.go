@@ -235,7 +235,7 @@ var queryNames = map[documents.Kind]string{
 	documents.LiveProcessors: "the query for partition status",
 }
 
-// otherRequestNames describe the requests that no claim needs, and that no step repeats.
+// otherRequestNames describe the requests that only a new capture can repeat.
 var otherRequestNames = map[documents.Kind]string{
 	evidence.SegmentProbe:     "the request for the copies of a sealed segment",
 	evidence.ServerLogRequest: "the copy of a server log",

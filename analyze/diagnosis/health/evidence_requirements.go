@@ -137,6 +137,11 @@ var Requirements = []Requirement{
 		},
 	},
 	{
+		Evidence: "that a restarted log server still has its sealed segments", NeededBy: allButAvailability,
+		Sources: []documents.Kind{evidence.SegmentProbe},
+		isLost:  func(*Status, *evidence.FailedRequest) bool { return true },
+	},
+	{
 		Evidence: "that a log server stores the records that it has accepted", NeededBy: predictions,
 		Sources: []documents.Kind{documents.ProgressSample},
 		isLost: func(status *Status, failed *evidence.FailedRequest) bool {

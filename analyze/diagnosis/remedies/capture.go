@@ -225,6 +225,9 @@ func repeatAction(request health.LostEvidence) actions.Action {
 	if advice, ok := recaptureAdvice[request.Reason]; ok {
 		return actions.Recapture.Described(advice)
 	}
+	if request.Command == "" {
+		return actions.Recapture.Described("Capture again, because {} failed.", request.Request)
+	}
 	description := request.Request + ", which failed"
 	if request.LacksRowsSilently() {
 		description = request.Request + ", which lacks rows of " + wording.JoinAnd(request.MissingNodes)

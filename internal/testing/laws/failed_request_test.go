@@ -104,6 +104,10 @@ func compareWithFailure(t *testing.T, before *diagnosis.Result, failure failedCa
 	if isHealthy && !namesFailure(after) {
 		t.Errorf("%s: the report does not name the failure of %s", before.Name, failure.command)
 	}
+	// Only this request shows that a log server has come back with an empty disk.
+	if isHealthy && strings.Contains(failure.command, "replicated-loglet info") && !after.Health.LacksEvidence(health.ClaimRestartable) {
+		t.Errorf("%s: a node may be restarted without %s", before.Name, failure.command)
+	}
 }
 
 func namesFailure(result *diagnosis.Result) bool {
