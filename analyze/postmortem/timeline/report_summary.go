@@ -388,7 +388,7 @@ func (t *Timeline) describeNewest() string {
 	case !lists.All(t.Incidents, (*Incident).HasEnded): // the capture cannot show whether they ended
 		isOngoing := slices.ContainsFunc(t.Incidents, func(i *Incident) bool { return i.Ending == Ongoing })
 		return wording.If(t.captured.lastChecked.reportsErrors && !isOngoing,
-			"On the newest capture, check still reports an error whose end only an earlier, fuller one shows.")
+			"On the newest capture, check reports an error that an earlier, fuller capture shows to have ended.")
 	case t.captured.lastChecked.reportsErrors:
 		return "The newest capture has only errors whose end a fuller capture has shown."
 	case t.captured.lastChecked.isExport && len(t.Incidents) > 0 && t.Incidents[0].Impact == ImpactOutage:
