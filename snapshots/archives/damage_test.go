@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -394,17 +395,52 @@ func TestFS_ReadsSingleSegmentFrames(t *testing.T) {
 	}
 }
 
-// An input that needs far more memory than its size justifies is reported as a read error.
-func TestFS_RejectsHugeWindowOfTinyFile(t *testing.T) {
+// A series of exports has matches that reach back across several growths of the window.
+func TestFS_ReadsSmallZstdWithAnyWindowAndPadding(t *testing.T) {
+	first := compressibleText(1000)
+	series := fileMap{"first": first, "last": first}
+	for i := range 20 {
+		series[fmt.Sprint("hour", i)] = strings.Repeat(fmt.Sprint(i, " "), 100_000)
+	}
+	for _, files := range []fileMap{{"a": "b"}, series} {
+		plain := makeTar(t, files)
+		single, _ := zstd.NewWriter(nil, zstd.WithSingleSegment(true))
+		for name, packed := range map[string][]byte{
+			"default":     makeZstd(t, plain, zstd.WithWindowSize(usualZstdWindow)),
+			"-19":         makeZstd(t, plain, zstd.WithWindowSize(largeZstdWindow), zstd.WithSingleSegment(false)),
+			"--long":      makeZstd(t, plain, zstd.WithWindowSize(maxZstdWindow), zstd.WithSingleSegment(false)),
+			"no checksum": makeZstd(t, plain, zstd.WithEncoderCRC(false)),
+			"known size":  single.EncodeAll(plain, nil),
+		} {
+			for _, zeros := range []int{0, 1, 2, 3, 4, 10240} {
+				tree := newTestFS(map[string][]byte{"x": slices.Concat(packed, make([]byte, zeros))})
+				got := readAllFiles(t, tree)
+				if errs := formatReadErrors(tree); errs != "" || len(got) != len(files) || got["x/last"] != files["last"] {
+					t.Errorf("%s with %d zeros: read %d of %d files, with the errors %q", name, zeros, len(got), len(files), errs)
+				}
+			}
+			for missing := 1; missing <= 8; missing++ {
+				tree := newTestFS(map[string][]byte{"x.tar.zst": packed[:len(packed)-missing]})
+				readAllFiles(t, tree)
+				if errs := formatReadErrors(tree); !strings.Contains(errs, "truncated") {
+					t.Errorf("%s without its last %d bytes has the errors %q, want a truncation", name, missing, errs)
+				}
+			}
+		}
+	}
+}
+
+// A large window does not let a tiny file expand further.
+func TestFS_RejectsBombWithHugeWindow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
 	packed := makeZstd(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
 	tree := newTestFS(map[string][]byte{"x": packed})
-	if got := readAllFiles(t, tree)["x"]; got != "" {
-		t.Errorf("read %d bytes, want none", len(got))
+	if got := readAllFiles(t, tree)["x"]; int64(len(got)) > baseSizeLimit+1 {
+		t.Errorf("read %d bytes, want no more than the budget", len(got))
 	}
-	const want = "x: decompression needs a window above the limit of 128 MiB, or less for a small archive: extract the archive first"
+	want := "x: " + errSizeLimit.Error()
 	if got := formatReadErrors(tree); got != want {
 		t.Errorf("ReadErrors() = %q, want %q", got, want)
 	}

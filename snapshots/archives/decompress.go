@@ -97,6 +97,8 @@ const (
 	// one call if possible. A streaming decoder would allocate the declared window, which may be
 	// much larger than the whole content.
 	maxOneShotZstdSize = 8 << 10
+	// maxSmallZstdSize is the compressed size in bytes from which the budget has room for any window.
+	maxSmallZstdSize = 64 << 10
 	// minOneShotZstdBuffer is the minimum size in bytes of the output buffer for decoding Zstandard
 	// data in one call. It is large enough for an empty tar archive, whose 10 KiB of zeros compress to
 	// about 20 bytes.
@@ -118,22 +120,28 @@ var oneShotDecoder = sync.OnceValue(func() *zstd.Decoder {
 })
 
 // newZstdReader returns a reader that decompresses Zstandard data. The window that the first frame
-// declares is charged to budget.
+// declares is charged to budget, unless the data is small: see growingZstdReader.
 func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, error) {
-	head, err := io.ReadAll(io.LimitReader(packed, maxOneShotZstdSize))
+	head, err := io.ReadAll(io.LimitReader(packed, maxSmallZstdSize))
 	if err != nil {
 		return nil, err
 	}
-	isWhole := len(head) < maxOneShotZstdSize
-	if isWhole {
+	isTiny := len(head) < maxOneShotZstdSize
+	if isTiny {
 		unpacked, err := decodeZstd(head, max(64*int64(len(head)), minOneShotZstdBuffer))
-		if err == nil || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, zstd.ErrCRCMismatch) {
+		isTruncated := errors.Is(err, io.ErrUnexpectedEOF) && !bytes.HasSuffix(head, []byte{0})
+		if err == nil || isTruncated || errors.Is(err, zstd.ErrCRCMismatch) {
 			return unpacked, err
 		}
 	}
 	window, room := zstdWindow(head), min(max(budget.left().bytesLeft, 0), largeZstdWindow)
+	isSmallFrame := len(head) < maxSmallZstdSize && bytes.LastIndex(head, []byte(zstdMagic)) == 0
+	if isSmallFrame && usualZstdWindow < window && window <= maxZstdWindow && budget.chargeWindow(usualZstdWindow) {
+		r := &growingZstdReader{frame: head, declared: window}
+		return r, r.restart(usualZstdWindow / 2)
+	}
 	if window > maxZstdWindow || !budget.chargeWindow(int64(window)) {
-		if isWhole { // the content may be much smaller than the window
+		if isTiny { // the content may be much smaller than the window
 			if unpacked, err := decodeZstd(head, room); !errors.Is(err, zstd.ErrDecoderSizeExceeded) {
 				return unpacked, err
 			}
@@ -143,13 +151,8 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 		}
 		return nil, zstd.ErrWindowSizeExceeded
 	}
-	r := &zstdReader{input: zeroCounter{Reader: io.MultiReader(bytes.NewReader(head), packed)}}
-	r.decoder, err = zstd.NewReader(&r.input, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecoderMaxWindow(max(window, uint64(room)))) // a later frame may need more
-	if err != nil {
-		return nil, err
-	}
-	return r, nil
+	// a later frame may need more
+	return streamZstd(io.MultiReader(bytes.NewReader(head), packed), max(window, uint64(room))), nil
 }
 
 // decodeZstd decodes packed in one call. It fails if the content has more than limit bytes.
@@ -172,21 +175,70 @@ func zstdWindow(head []byte) uint64 {
 	return max(header.WindowSize, usualZstdWindow)
 }
 
+// A growingZstdReader decodes a small frame that declares a large window, as `zstd -19` and
+// `zstd --long` do whatever the size of the content. No match reaches back further than the output
+// so far, so it begins with a small window, and starts over with a larger one before the output
+// fills it. Its memory thus follows the output, which the budget limits.
+type growingZstdReader struct {
+	io.ReadCloser
+	frame                    []byte
+	declared, window, output uint64 // bytes
+}
+
+func (r *growingZstdReader) Read(p []byte) (int, error) {
+	const maxBlockSize = 128 << 10 // the decoder is at most one block ahead
+	if r.window < r.declared && r.output+maxBlockSize >= r.window {
+		_ = r.Close() // cannot fail
+		if err := r.restart(min(4*r.window, maxZstdWindow)); err != nil {
+			return 0, err
+		}
+	}
+	n, err := r.ReadCloser.Read(p)
+	r.output += uint64(n)
+	return n, err
+}
+
+// restart decodes the frame up to the current position again, as if it declared the given window.
+func (r *growingZstdReader) restart(window uint64) error {
+	var header zstd.Header
+	blocks, _ := header.DecodeAndStrip(r.frame) // zstdWindow has found a window in it
+	header.SingleSegment, header.WindowSize, r.window = false, window, window
+	start, _ := header.AppendTo(nil) // never fails
+	r.ReadCloser = streamZstd(bytes.NewReader(append(start, blocks...)), window)
+	_, err := io.CopyN(io.Discard, r.ReadCloser, int64(r.output))
+	return err
+}
+
 // A zstdReader is a streaming Zstandard decoder.
 type zstdReader struct {
 	decoder *zstd.Decoder
 	input   zeroCounter
+	// padding follows the input, and is as long as a magic number. The decoder thus finds a wrong one
+	// after the last frame, however few zeros follow that. Any other use of it means a truncation.
+	padding bytes.Reader
 	err     error // that ended the stream
 }
 
+// streamZstd returns a zstdReader for frames whose window has at most maxWindow bytes.
+func streamZstd(packed io.Reader, maxWindow uint64) *zstdReader {
+	r := new(zstdReader)
+	r.padding.Reset(make([]byte, len(zstdMagic)))
+	r.input.Reader = io.MultiReader(packed, &r.padding)
+	r.decoder, _ = zstd.NewReader(&r.input, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+		zstd.WithDecoderMaxWindow(maxWindow)) // the options are valid
+	return r
+}
+
 func (r *zstdReader) Read(p []byte) (n int, _ error) {
-	const magicSize = 4 // bytes, and the last that the decoder has read if they do not match
 	if r.err != nil {
 		return 0, r.err
 	}
 	n, r.err = r.decoder.Read(p)
-	if errors.Is(r.err, zstd.ErrMagicMismatch) && r.input.zeros >= magicSize && checkPadding(&r.input) == nil {
+	isPastFrames := errors.Is(r.err, zstd.ErrMagicMismatch)
+	if isPastFrames && r.input.zeros >= len(zstdMagic) && checkPadding(&r.input) == nil {
 		r.err = io.EOF
+	} else if !isPastFrames && r.padding.Len() < len(zstdMagic) {
+		n, r.err = 0, io.ErrUnexpectedEOF
 	}
 	return n, r.err
 }
