@@ -16,6 +16,7 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 	const (
 		compose = "services:\n  restate:\n    image: restatedev/restate:1.8.1\n    hostname: n1\n"
 		pod     = "apiVersion: v1\nkind: Pod\nspec:\n  containers:\n  - image: restatedev/restate:1.8.1\n"
+		podJSON = `{"apiVersion": "v1", "kind": "Pod", "spec": {"containers": [{"image": "restatedev/restate:1.8.1"}]}`
 		broken  = "services:\n  a:\n    ports: [\n"
 		name    = "cluster-name = 'shop'\n"
 	)
@@ -44,6 +45,8 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 		"backup":                  {"restate.toml.bak", name + "roles = [admin]\n", `bak(: resembles|:2:1)`, 0},
 		"backup past a limit":     {"restate.toml.orig", name + strings.Repeat("[[admin]]\n", 5000), `orig: resembles|limit\s+of\s+8,192`, 0},
 		"Jinja":                   {"restate.toml.j2", "{% if a %}\n" + name + "{% endif %}\n", `j2: a template`, 0},
+		"broken JSON":             {"pod.json", podJSON + "\n,,", `pod.json:\d`, 3},
+		"markup in JSON":          {"pod.json", strings.Replace(podJSON, "1.8.1", "{{ a }}", 1) + "}", `json: a template`, 0},
 		"markup in TOML":          {"restate.toml", "cluster-name = {{ a }}\n", `toml: a template`, 0},
 		"Helm":                    {"pod.yaml", "{{- if .Values.a }}\n" + pod + "{{- end }}\n", `yaml: a template`, 0},
 		"markup in an image":      {"pod.yaml", strings.Replace(pod, "1.8.1", "{{ .Values.tag }}", 1), `yaml: a template`, 0},
@@ -51,12 +54,8 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 	} {
 		t.Run(title, func(t *testing.T) {
 			root := t.TempDir()
-			for _, capture := range []string{"prod", "repo/prod"} {
-				for _, document := range []string{"nodes_config.json", "bifrost_config.json"} {
-					content := readFile(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), document)
-					addFile(t, filepath.Join(root, capture, document), []byte(content))
-				}
-			}
+			addHealthyExport(t, filepath.Join(root, "prod"))
+			addHealthyExport(t, filepath.Join(root, "repo/prod"))
 			for _, folder := range []string{"prod", "repo", "repo/deploy"} {
 				addFile(t, filepath.Join(root, folder, test.file), []byte(test.content))
 			}
@@ -76,6 +75,49 @@ func TestCheck_NamesUnusableSettings(t *testing.T) {
 			}
 			if code, stdout, stderr := runCLI(t, nil, "check", filepath.Join(root, "repo")+"/..."); code != 0 {
 				t.Errorf("the search exited with %d, want 0:\n%s%s", code, stdout, stderr)
+			}
+		})
+	}
+}
+
+func addHealthyExport(t *testing.T, dir string) {
+	t.Helper()
+	for _, document := range []string{"nodes_config.json", "bifrost_config.json"} {
+		content := readFile(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), document)
+		addFile(t, filepath.Join(dir, document), []byte(content))
+	}
+}
+
+// Each file has a mistake that the report shows only if the file was read.
+func TestCheck_ReadsEachFileInTheFolderOfACapture(t *testing.T) {
+	t.Parallel()
+	const (
+		image = `"image": "restatedev/restate:1.8.1"`
+		pod   = `{"kind": "Pod", "spec": {"containers": [{` + image +
+			`, "env": [{"name": "RESTATE_ROLEZ", "value": "worker"}]}]}, "apiVersion": "v1"`
+		compose = `{"services": {"db": {}, "n1": {"environment": {"RESTATE_ROLEZ": "worker"}, ` + image + `}}}`
+		config  = "rolez = ['worker']\nbase-dir = '/data'\nlog-filter = '{{a}}'\n"
+		session = "$ restatectl metadata get -k nodes_config\n" + `{"version":1,"cluster_name":"other","nodes":[]}`
+	)
+	lines := func(mib int) string { return strings.Repeat(strings.Repeat("x", 1023)+"\n", mib<<10) }
+	for title, test := range map[string]struct{ file, content, says string }{
+		"pod in JSON":          {"pod.json", pod + "}", "RESTATE_ROLEZ"},
+		"long pod in JSON":     {"pod.json", pod + `, "x": "` + strings.Repeat("x", 1<<17) + `"}`, "RESTATE_ROLEZ"},
+		"JSON in a subfolder":  {"deploy/pod.json", pod + "}", "pod.json"},
+		"compose file in JSON": {"compose.json", compose, "RESTATE_ROLEZ"},
+		"braces in a string":   {"restate.toml", config, "rolez"},
+		"markup in a name":     {"restate.toml", config + "node-name = 'n{{ a }}'\n", "a template"},
+		"markup in an address": {"restate.toml", config + "[metadata-client]\naddresses = [\n'a',\n'{{ b }}']\n", "a template"},
+		"name of a template":   {"restate.toml.j2", config, "a template"},
+		"long text":            {"session.txt", lines(5) + session, "two clusters"},
+		"oversized text":       {"notes.txt", lines(65), "notes.txt: exceeds the limit of 64 MiB"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			dir := t.TempDir()
+			addHealthyExport(t, dir)
+			addFile(t, filepath.Join(dir, test.file), []byte(test.content))
+			if _, stdout, stderr := runCLI(t, nil, "check", "--all", dir); !strings.Contains(stdout, test.says) {
+				t.Errorf("check does not print %q:\n%s%s", test.says, stdout, stderr)
 			}
 		})
 	}

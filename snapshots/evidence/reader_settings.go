@@ -6,6 +6,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
@@ -20,7 +22,8 @@ func detectServerConfig(file *inputFile) decoder {
 	}
 	return textDecoder(file, func(r *Reader) {
 		// The capture script copies the file that a server reads, so a placeholder in it is a fault.
-		if !file.named && !file.mounted && !r.capture.Record.hasCopied(file.Name) && serverconfig.IsTemplate(whole) {
+		if !file.named && !file.mounted && !r.capture.Record.hasCopied(file.Name) &&
+			serverconfig.IsValidTemplate(string(file.Name), whole) {
 			r.addUnparsedSettings(file, serverconfig.ErrTemplate)
 			return
 		}
@@ -83,11 +86,11 @@ func detectManifestWithText(file *inputFile) decoder {
 func detectDeployment(file *inputFile) decoder {
 	name := string(file.Name)
 	isJSON := file.isJSON() && !file.startsWithMarkup()
-	mayBeManifest := file.named || hasConfigExtension(name)
+	head := file.scanner.Lookahead(documents.SniffSize)
+	mayBeManifest := file.named || mayHaveSettings(name, head)
 	mayBeTemplate := documents.IsYAML(strings.TrimSuffix(name, path.Ext(name))) // such as compose.yaml.j2
-	isObject := func() bool { return bytes.Contains(file.scanner.Lookahead(shortSniffSize), []byte(`"apiVersion"`)) }
 	if !mayBeManifest && !mayBeTemplate ||
-		file.Size > maxAuxiliaryFileSize && (isJSON || !documents.IsYAML(name)) && !(isJSON && isObject()) {
+		file.Size > maxAuxiliaryFileSize && (isJSON || !documents.IsYAML(name)) && !(isJSON && hasManifestKeys(head)) {
 		return nil
 	}
 	whole := file.settingsText()
@@ -97,12 +100,28 @@ func detectDeployment(file *inputFile) decoder {
 	servers, err := serverconfig.ParseManifest(file.Source, whole)
 	isTemplate := errors.Is(err, serverconfig.ErrTemplate)
 	_, isSyntax := errors.AsType[*serverconfig.SyntaxError](err)
-	isBrokenObject := (isSyntax || errors.Is(err, errors.ErrUnsupported)) && isObject()
+	isBrokenObject := (isSyntax || isTemplate || errors.Is(err, errors.ErrUnsupported)) && hasManifestKeys(head)
 	if errors.Is(err, serverconfig.ErrNotManifest) || isJSON && len(servers) == 0 && !isBrokenObject ||
 		!mayBeManifest && !isTemplate {
 		return nil
 	}
 	return manifestDecoder(file, servers, err)
+}
+
+// mayHaveSettings reports whether the file name, which starts with head, may be a server
+// configuration or a manifest although nobody has named it.
+func mayHaveSettings(name string, head []byte) bool {
+	return hasConfigExtension(name) || path.Ext(name) == ".json" && !documents.IsInputFileName(name) && hasManifestKeys(head)
+}
+
+// hasManifestKeys reports whether the JSON that starts with head resembles a Kubernetes object or a
+// compose file.
+func hasManifestKeys(head []byte) bool {
+	head = head[:min(len(head), documents.SniffSize)]
+	has := func(key, path string) bool {
+		return bytes.Contains(head, []byte(key)) && gjson.GetBytes(head, path).Exists()
+	}
+	return has(`"apiVersion"`, "apiVersion") || has(`"image"`, "services.*.image")
 }
 
 // manifestDecoder returns the decoder for the results of serverconfig.ParseManifest. It returns nil

@@ -83,12 +83,10 @@ func (f *inputFile) mayBeTranscript() bool {
 // nothing from a corrupted archive (see archives.IsAltered), whatever the name of the file.
 func searchText(file *inputFile, from int64) *transcript {
 	found := new(transcript)
-	limit := int64(maxAuxiliaryFileSize)
-	if file.expected {
-		limit = MaxTextSize
-	}
-	if file.Size > limit {
-		found.exceededLimit = fmt.Sprint(limit>>20, " MiB")
+	if file.Size > MaxTextSize {
+		found.exceededLimit = "64 MiB"
+		return found
+	} else if !file.expected && file.Size > maxAuxiliaryFileSize && file.isBinary() {
 		return found
 	}
 	content := file.content(MaxTextSize)

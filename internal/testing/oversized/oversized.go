@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"compress/gzip"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -67,16 +68,20 @@ var Inputs = []Input{
 	{"listing", "8,388,608", check, "prod/snapshots.txt", true, repeat("0/latest.json\n", 1<<23+1)},
 
 	{"pasted text", "64 MiB", "check pasted.txt", "pasted.txt", true, join(text(table), repeat("\n", 64*mib))},
+	{"pasted text in a folder", "64 MiB", check, "prod/pasted.txt", true,
+		join(text(table+"0 1 replicated 0_0 {node: 1} N1:1 [N1]\n"), repeat("\n", 64*mib))},
 	{"pasted segments", "65,536", "check pasted.txt", "pasted.txt", true,
 		join(text(table), numbered("0 1 replicated 0_%d {node: 1} N1:1 [N1]\n", 1<<16+1))},
 	{"pasted cells", "524,288", "check pasted.txt", "pasted.txt", true,
 		join(text(table), repeat("0 1 replicated 0_0 {node: 1} N1:1 [N1]\n", 1<<19/7+2))},
 	{"pasted strings", "1,024", "check pasted.txt", "pasted.txt", false, repeat(fmt.Sprintf("$ run\n{\"out\":%q}\n", nodes), 1025)},
 
+	{"servers in a log", "1,024", check, "prod/all.log", false,
+		numbered("[pod/restate-%d/restate] 2026-12-22T07:19:37.200000Z  INFO restate_server: Starting Restate Server 1.8.1\n", 1025)},
 	{"server configuration", "4 MiB", check, "prod/restate.toml", false, join(text(toml), repeat("#\n", 2*mib))},
 	{"server settings", "8,192", check, "prod/restate.toml", false, join(text(toml), numbered("a%d = 1\n", 8192))},
 	{"manifest", "4 MiB", check, manifest, false, join(text(compose), repeat("#\n", 2*mib))},
-	{"manifest in JSON", "4 MiB", "check pod.json", "pod.json", false, join(text(podJSON), repeat(" ", 4*mib), text("]}"))},
+	{"manifest in JSON", "4 MiB", check, "prod/pod.json", false, join(text(podJSON), repeat(" ", 4*mib), text("]}"))},
 	{"manifest servers", "1,000", check, manifest, false, repeat(pod+"---\n", 1001)},
 	{"manifest aliases", "4 MiB", check, manifest, false,
 		join(text(compose+"a: &a ["), repeat("x,", 150), text("]\nb: ["), repeat("*a,", 150), text("]\n"))},
@@ -104,6 +109,7 @@ var Inputs = []Input{
 
 	{"etcdctl output", "1 GiB", check, "prod/etcd.json", true,
 		padded(`{"header":{"cluster_id":1,"revision":1},"kvs":[{"key":"bm9kZXNfY29uZmln","mod_revision":1,`, 1<<30)},
+	{"etcd prefixes", "1,024", check, "prod/etcd.json", false, manyPrefixes},
 	{"stored object", "256 MiB", check, "prod/meta/nodes_config", true, padded("e\xa2gversioneV1evalue\x82\xa2gversion\x01", 256*mib)},
 
 	{"archive files", "500,000", "check all.tar.gz/...", "all.tar.gz", true, gzipped(tarred(500_001, 0, text("")))},
@@ -200,6 +206,16 @@ func nestedMerges(w io.Writer) {
 	for i := range 11 {
 		text(fmt.Sprintf("a%d: &a%[1]d {<<: [%s]}\n", i+1, strings.Repeat(fmt.Sprintf("*a%d,", i), 10)))(w)
 	}
+}
+
+// manyPrefixes is output of etcdctl with a metadata key under each of 1,025 prefixes.
+func manyPrefixes(w io.Writer) {
+	var pairs []string
+	for i := range 1025 {
+		key := base64.StdEncoding.EncodeToString(fmt.Append(nil, i, "/nodes_config"))
+		pairs = append(pairs, fmt.Sprintf(`{"key":%q,"mod_revision":1,"value":"eA=="}`, key))
+	}
+	text(`{"header":{"cluster_id":1,"revision":1},"kvs":[` + strings.Join(pairs, ",") + `],"count":1025}`)(w)
 }
 
 func gzipped(inner content) content {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -37,8 +38,19 @@ var ErrTemplate = errors.New("a template: render it first, for example with helm
 // templatePattern matches {{ }} or {% %} outside of a comment.
 var templatePattern = text.LazyRegexp(`(?m)^[^#\n]*\{(?:\{(?s:.*?)\}|%(?s:.*?)%)\}`)
 
-// IsTemplate reports whether content has the markup of Helm, Jinja or a similar tool.
-func IsTemplate(content []byte) bool { return templatePattern().Match(content) }
+// hasMarkup reports whether content has the markup of Helm, Jinja or a similar tool.
+func hasMarkup(content []byte) bool { return templatePattern().Match(content) }
+
+// templatedIdentityPattern matches a name or a list of addresses in TOML that has such markup.
+var templatedIdentityPattern = text.LazyRegexp(
+	`(?m)^[^#=\n]*(?:(?:cluster|node)-name|address|addresses)\s*=\s*(?:\[[^\]]*|["'][^"'\n]*)\{[{%]`)
+
+// IsValidTemplate reports whether the file name is a template although its content is valid TOML.
+// Any string may contain braces. They count as markup only if the file has a name such as
+// restate.toml.j2, or in the name or address of a server, where nobody means them literally.
+func IsValidTemplate(name string, content []byte) bool {
+	return hasMarkup(content) && (path.Ext(name) != ".toml" || templatedIdentityPattern().Match(content))
+}
 
 var (
 	// quotedPattern matches a string or a comment. A string that is not closed ends with its line.
@@ -51,7 +63,7 @@ var (
 // isBrokenByMarkup reports whether the markup of a template explains why content cannot be parsed.
 // The line with the mistake begins at offset. Markup inside a string or a comment explains nothing.
 func isBrokenByMarkup(content []byte, offset int64) bool {
-	return breakingMarkupPattern().Match(content[offset:]) || IsTemplate(quotedPattern().ReplaceAll(content, []byte(`""`)))
+	return breakingMarkupPattern().Match(content[offset:]) || hasMarkup(quotedPattern().ReplaceAll(content, []byte(`""`)))
 }
 
 // swarmFieldPattern matches the markup that Docker Swarm itself expands when it starts a container.
@@ -60,8 +72,8 @@ var swarmFieldPattern = text.LazyRegexp(`\{\{ *\.(?:Service|Node|Task)\.`)
 // isTemplate reports whether the image or a setting of the container has the markup of a template.
 // In quotes, or after other text, such markup is valid YAML.
 func (w *workload) isTemplate() bool {
-	return IsTemplate([]byte(w.image)) || slices.ContainsFunc(w.variables, func(v variable) bool {
-		return strings.HasPrefix(v.name, envPrefix) && IsTemplate([]byte(v.value)) &&
+	return hasMarkup([]byte(w.image)) || slices.ContainsFunc(w.variables, func(v variable) bool {
+		return strings.HasPrefix(v.name, envPrefix) && hasMarkup([]byte(v.value)) &&
 			!swarmFieldPattern().MatchString(v.value)
 	})
 }

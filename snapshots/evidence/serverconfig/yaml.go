@@ -191,7 +191,7 @@ func hasTemplateTokens(tokens token.Tokens, inPlainText bool) bool {
 			return t.Next.Type == token.MappingStartType || strings.HasPrefix(t.Next.Value, "%")
 		}
 		isBlock := t.PreviousType() == token.LiteralType || t.PreviousType() == token.FoldedType
-		return inPlainText && t.Type == token.StringType && !isBlock && IsTemplate([]byte(t.Value))
+		return inPlainText && t.Type == token.StringType && !isBlock && hasMarkup([]byte(t.Value))
 	})
 }
 

@@ -132,6 +132,7 @@ type replayer struct {
 	namespaces    map[string]*namespace // by key prefix
 	unrelatedKeys map[string]bool
 	revision      uint64
+	lostPrefixes  bool // keys were dropped because of maxNamespaces
 	// names the key prefix for Store.Format; set by finalize, and empty without one
 	prefixNote string
 }

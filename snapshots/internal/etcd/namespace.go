@@ -8,11 +8,12 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
 )
 
 // Limits on the key prefixes that are tracked, and on the length of a metadata key in bytes.
 const (
-	maxNamespaces = 64
+	maxNamespaces = 1 << 10
 	maxKeyLength  = len("pp_epoch_65535") + 8
 )
 
@@ -31,10 +32,10 @@ func (replay *replayer) namespaceOf(prefixed string) (ns *namespace, key string)
 		if !stores.IsMetadataKey(key) {
 			continue
 		}
-		hasRoom := prefix == "" || len(replay.namespaces) < maxNamespaces
-		if replay.namespaces[prefix] == nil && hasRoom {
+		if replay.namespaces[prefix] == nil && len(replay.namespaces) < maxNamespaces {
 			replay.namespaces[prefix] = &namespace{keys: make(map[string]*keyState)}
 		}
+		replay.lostPrefixes = replay.lostPrefixes || replay.namespaces[prefix] == nil
 		return replay.namespaces[prefix], key
 	}
 	return nil, ""
@@ -54,11 +55,15 @@ func (ns *namespace) holdsMetadata(needsVersion bool) bool {
 
 // selectNamespace returns the namespace to read: the one without a prefix if it has metadata, and
 // otherwise the only one that does. It records the others in Store.SkippedPrefixes, and returns an
-// error if several prefixes are equally possible.
+// error if several prefixes are equally possible, or if there are too many to tell.
 func (replay *replayer) selectNamespace() (*namespace, error) {
 	prefixes := slices.DeleteFunc(slices.Sorted(maps.Keys(replay.namespaces)), func(prefix string) bool {
 		return !replay.namespaces[prefix].holdsMetadata(prefix != "")
 	})
+	if replay.lostPrefixes {
+		return nil, text.Unsupportedf(
+			"exceeds the limit of 1,024 key prefixes: export one with `etcdctl get --prefix PREFIX -w json`")
+	}
 	switch {
 	case len(prefixes) == 0 && replay.namespaces[""] == nil:
 		return &namespace{}, nil
