@@ -285,7 +285,7 @@ func mergeActions(same actions.List) actions.Action {
 		args := &same[i].Args
 		// All findings of one fault repeat the same action with the same nodes, so skip a list that
 		// equals the previous one.
-		if i == 0 || !slices.Equal(args.Nodes, same[i-1].Args.Nodes) {
+		if i == 0 || !lists.Equal(args.Nodes, same[i-1].Args.Nodes) {
 			merged.Args.Nodes = append(merged.Args.Nodes, args.Nodes...)
 		}
 		merged.Args.Logs = append(merged.Args.Logs, args.Logs...)
