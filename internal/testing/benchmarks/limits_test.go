@@ -3,6 +3,7 @@
 package benchmarks
 
 import (
+	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -36,7 +37,7 @@ func BenchmarkTenTimesTheMembers(b *testing.B) {
 		return restateLint(b, "check", "--no-config", writeCapture(b, files))
 	}
 	b.Run("documents", func(b *testing.B) {
-		comparison{subject: check(b, 20_000, false), reference: check(b, 2_000, false), maxTime: 15}.run(b)
+		comparison{subject: check(b, 80_000, false), reference: check(b, 8_000, false), maxTime: 15}.run(b)
 	})
 	b.Run("documents and the table logs", func(b *testing.B) {
 		comparison{subject: check(b, 80_000, true), reference: check(b, 8_000, true), maxTime: 15}.run(b)
@@ -53,7 +54,7 @@ func BenchmarkRefusal(b *testing.B) {
 			for b.Loop() {
 				shell := []string{"-c", `ulimit -v 4194304 && cat "$0" | "$@"`, input.File}
 				process := exec.Command("sh", append(shell, program...)...)
-				process.Dir = dir
+				process.Dir, process.Env = dir, append(os.Environ(), input.Env()...)
 				output, err := process.CombinedOutput()
 				state := process.ProcessState
 				if state == nil {

@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"compress/gzip"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -43,11 +42,15 @@ const (
 		`\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]]}]]}`
 	row = `{"log_id":0,"segment_index":%d,"loglet_id":"0_%[1]d","base_lsn":%[1]d,"kind":"replicated",` +
 		`"sequencer":"N1:1","replication":"1","nodeset":"[N1]"},`
+	sample  = `{"sampled_by":"N1","sample":%d,"plain_node_id":"N1","loglet_id":"0_0","local_tail":1}` + "\n"
 	table   = "$ restatectl logs list\nL-ID FROM KIND LOGLET-ID REPLICATION SEQUENCER NODESET\n"
 	compose = "services:\n  restate:\n    image: restatedev/restate:1.8.1\n"
 	pod     = "apiVersion: v1\nkind: Pod\nspec:\n  containers:\n  - image: restatedev/restate:1.8.1\n"
 	podJSON = `{"apiVersion":"v1","kind":"Pod","spec":{"containers":[{"image":"restatedev/restate:1.8.1"}]},"x":[`
 	toml    = "cluster-name = 'c'\n"
+
+	// mayPass is the command for input that check can do without, and only lists as a gap.
+	mayPass = "check --format json prod"
 
 	check, goldenCheck = "check prod", "golden check prod"
 	logsFile, manifest = "prod/bifrost_config.json", "prod/deployment.yaml"
@@ -65,6 +68,9 @@ var Inputs = []Input{
 	{"segments", "524,288", check, logsFile, true, join(text(logsStart+`[0,{"chain":[`), numbered(segment, 1<<19+1), text("[]]}]]}"))},
 	{"rows", "262,144", check, "prod/sql-logs.json", true, join(text("["), numbered(row, 1<<18+1), text("{}]"))},
 	{"record of a capture", "64 MiB", check, "prod/capture.json", false, padded(`{"captured_at":1`, 64*mib)},
+	{"progress samples", "16", check, "prod/progress.json", false, numbered(sample, 17)},
+	{"sampled nodes", "16", check, "prod/progress.json", false,
+		numbered(`{"sampled_by":"N%d","sample":1,"plain_node_id":"N1","loglet_id":"0_0","local_tail":1}`+"\n", 17)},
 	{"listing", "8,388,608", check, "prod/snapshots.txt", true, repeat("0/latest.json\n", 1<<23+1)},
 
 	{"pasted text", "64 MiB", "check pasted.txt", "pasted.txt", true, join(text(table), repeat("\n", 64*mib))},
@@ -110,8 +116,25 @@ var Inputs = []Input{
 	{"etcdctl output", "1 GiB", check, "prod/etcd.json", true,
 		padded(`{"header":{"cluster_id":1,"revision":1},"kvs":[{"key":"bm9kZXNfY29uZmln","mod_revision":1,`, 1<<30)},
 	{"etcd prefixes", "1,024", check, "prod/etcd.json", false, manyPrefixes},
+	{"etcd page", "256 MiB", check, "prod/etcd/db", false, hugePage},
+	{"RocksDB expansion", "255", check, "prod/replicated-metadata-server/CURRENT", false, expandingDatabase},
+	{"stored value", "64", check, "prod/etcd.json", false,
+		stored("schema_registry", "\x05"+`{"x":`+strings.Repeat("[", 100)+strings.Repeat("1,", 10_000)+"1"+strings.Repeat("]", 100)+"}")},
+	{"stored levels", "128", check, "prod/etcd.json", false,
+		stored("schema_registry", "\x05"+`{"x":`+strings.Repeat("[", 128)+strings.Repeat("]", 128)+"}")},
+	{"stored fields", "1,048,576", mayPass, "prod/etcd.json", true, stored("rule_book", "\x06"+strings.Repeat("\x04\x00", 1<<20+1))},
+	// field 2 has 196,611 bytes
+	{"stored rules", "65,536", mayPass, "prod/etcd.json", false,
+		stored("rule_book", "\x06\x09\x83\xff\x0a"+strings.Repeat("\x01a\x00", 1<<16+1))},
+	// a Zstandard frame that declares 64 MiB and a byte
+	{"schema registry", "64 MiB", check, "prod/etcd.json", false,
+		stored("schema_registry", "\x08\x28\xb5\x2f\xfd\xa0\x01\x00\x00\x04"+strings.Repeat("\x00", 65<<10))},
 	{"stored object", "256 MiB", check, "prod/meta/nodes_config", true, padded("e\xa2gversioneV1evalue\x82\xa2gversion\x01", 256*mib)},
 
+	{"subfolder", "1,000", mayPass, "prod/old/a.txt", false, siblings(1000)},
+	{"linked files", "20,000", "check prod/...", "many/deeper/x", true, linked(20_000)},
+
+	{withoutTemporaryDir, "512 MiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(1, 512*mib+1, repeat(" ", 512*mib+1)))},
 	{"archive files", "500,000", "check all.tar.gz/...", "all.tar.gz", true, gzipped(tarred(500_001, 0, text("")))},
 	{"archive levels", "2 levels", "check a.zip", "a.zip", false, zipped("b.zip", zipped("c.zip", zipped("x.json", text(nodes))))},
 	{"archive names", "1,024", "check a.zip", "a.zip", false, zipped(strings.Repeat("x", 1025), text(nodes))},
@@ -124,6 +147,16 @@ var Inputs = []Input{
 	{"bomb of many files", "1 GiB", "check a.tar.gz/...", "a.tar.gz", true, gzipped(tarred(2048, mib, repeat(" ", mib)))},
 	{"bomb of one document", "1 GiB", "check logs.json.gz", "logs.json.gz", true, gzipped(join(text(logsStart), repeat(" ", 2<<30)))},
 	{"bomb on standard input", "1 GiB", "check -", "a.tar.gz", true, gzipped(tarred(1, 2<<30, repeat(" ", 2<<30)))},
+}
+
+const withoutTemporaryDir = "archive without TMPDIR"
+
+// Env returns the environment variables that the command needs. Only huge inputs have any.
+func (in Input) Env() []string {
+	if in.Name == withoutTemporaryDir {
+		return []string{"TMPDIR=missing"}
+	}
+	return nil
 }
 
 // Write returns a new directory with in.File. It also has a healthy export in "prod".
@@ -150,7 +183,8 @@ func (in Input) Write(t testing.TB) (dir string) {
 // CheckRefusal fails unless the exit code is that of a refusal, and the output has in.Figure.
 func (in Input) CheckRefusal(t testing.TB, exitCode int, output string) {
 	t.Helper()
-	if exitCode != 2 && exitCode != 3 || !HasFigure(output, in.Figure) {
+	isRefusal := exitCode == 2 || exitCode == 3 || exitCode == 0 && in.Command == mayPass
+	if !isRefusal || !HasFigure(output, in.Figure) {
 		t.Errorf("%s exits with %d, want 2 or 3 and the limit %q:\n%.1500s", in.Command, exitCode, in.Figure, output)
 	}
 }
@@ -206,16 +240,6 @@ func nestedMerges(w io.Writer) {
 	for i := range 11 {
 		text(fmt.Sprintf("a%d: &a%[1]d {<<: [%s]}\n", i+1, strings.Repeat(fmt.Sprintf("*a%d,", i), 10)))(w)
 	}
-}
-
-// manyPrefixes is output of etcdctl with a metadata key under each of 1,025 prefixes.
-func manyPrefixes(w io.Writer) {
-	var pairs []string
-	for i := range 1025 {
-		key := base64.StdEncoding.EncodeToString(fmt.Append(nil, i, "/nodes_config"))
-		pairs = append(pairs, fmt.Sprintf(`{"key":%q,"mod_revision":1,"value":"eA=="}`, key))
-	}
-	text(`{"header":{"cluster_id":1,"revision":1},"kvs":[` + strings.Join(pairs, ",") + `],"count":1025}`)(w)
 }
 
 func gzipped(inner content) content {
