@@ -69,11 +69,14 @@ func (s *storage) add(source io.Reader) (content, error) {
 	if s.file != nil {
 		return s.appendToFile(buffer, source)
 	}
-	ended, err = fill(buffer, source, maxMemoryWithoutFile-s.memoryBytes)
-	if !ended {
+	// A buffer that doubles, and its copy, would take five times the limit.
+	limit := max(maxMemoryWithoutFile-s.memoryBytes, 0)
+	kept, err := io.ReadAll(io.MultiReader(buffer, io.LimitReader(source, limit+1-int64(buffer.Len()))))
+	s.memoryBytes += int64(len(kept))
+	if err == nil && int64(len(kept)) > limit {
 		err = noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", text.UnwrapPathError(s.fileErr)))
 	}
-	return s.keepInMemory(buffer), err
+	return content{memory: kept, size: int64(len(kept))}, err
 }
 
 // loadIfSmall reads a whole uncompressed tar archive into memory, which saves several system calls

@@ -79,6 +79,8 @@ func linked(count int) content {
 	return func(w io.Writer) {
 		parent := filepath.Dir(folderOf(w))
 		addEmptyFiles(parent, count)
-		_ = os.Symlink(parent, filepath.Join(parent, "..", "prod", "link"))
+		prod := filepath.Join(parent, "..", "prod")
+		_ = os.MkdirAll(prod, 0o700)
+		_ = os.Symlink(parent, filepath.Join(prod, "link"))
 	}
 }
