@@ -189,7 +189,7 @@ func (run fleetRun) cells() []string {
 	row := run.first
 	isSuppressed := row.data == health.AtRisk && row.isRiskSuppressed
 	data := diagnosis.DescribeData(row.data) + wording.If(isSuppressed, " (suppressed)")
-	errors := wording.If(row.isRead, wording.GroupDigits(row.errors))
+	errors := wording.If(row.errors > 0 || row.isRead && row.outcome.State != outcome.NotChecked, wording.GroupDigits(row.errors))
 	cells := []string{run.label(), string(row.availability), data, errors, row.cause}
 	for i := range cells {
 		cells[i] = cmp.Or(cells[i], "-")

@@ -95,3 +95,15 @@ func TestFleetTable_AlwaysShowsTheNewestOfASeries(t *testing.T) {
 		}
 	}
 }
+
+func TestFleetTable_CountsNoErrorsOfUncheckedCapture(t *testing.T) {
+	for want, result := range map[string]outcome.Outcome{"0": outcome.Pass(), "-": outcome.Unchecked(outcome.Inconclusive, "y")} {
+		r := testresult.Small(t)
+		r.Problems, r.Outcome = nil, result
+		_, table, _ := strings.Cut(string(testresult.Text(t, page.Options{MultipleCaptures: true}, r)), "  CAPTURE")
+		lines := strings.Split("  CAPTURE"+table, "\n")
+		if got := strings.Fields(lines[1][strings.Index(lines[0], "ERRORS"):])[0]; got != want {
+			t.Errorf("the errors of a capture with the outcome %v are %q, want %q", result, got, want)
+		}
+	}
+}

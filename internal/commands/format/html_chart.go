@@ -49,7 +49,7 @@ func (c *timelineChart) Legend() (legend []laneMark) {
 		{Class: "checked", Title: "checked captures"},
 		{Class: "at-risk", Title: "data at risk"},
 		{Class: "faulty", Title: "error"},
-		{Class: "possible", Title: "error possible: no capture shows this time"},
+		{Class: "possible", Title: "error possible: the captures cannot tell"},
 		{Class: "available", Title: "available or up"},
 		{Class: "unavailable", Title: "partition unavailable"},
 		{Class: "down", Title: "node down, or no metadata quorum"},

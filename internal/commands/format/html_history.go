@@ -55,7 +55,7 @@ func errorLabel(p *timeline.ErrorPeriod) string {
 const tickWidth = 0.6
 
 // errorMarks returns the marks for one period of an error: a pale bar for the time in which the
-// error may have existed, and on top of it a solid bar for the time in which captures show it.
+// error may have existed, and on top of it a solid bar for the time in which it certainly did.
 func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool) []laneMark {
 	title := c.Describe(&period.Period)
 	marks := c.between("possible", title, period.Began.Earliest, cmp.Or(period.Ended.Latest, c.span.Latest))
