@@ -33,14 +33,14 @@ func checkName(v text.Value) {
 
 // checkAddress records an anomaly unless v is omitted, or an address that Restate can decode.
 func checkAddress(v text.Value) {
-	if v.Type != gjson.String || !isAddress(strings.TrimSpace(v.Str)) {
+	if v.Type != gjson.String || !IsAddress(strings.TrimSpace(v.Str)) {
 		v.Incidental().ReportInvalid(`an address such as "http://host:5122/"`)
 	}
 }
 
-// isAddress reports whether Restate can decode the address of a node: a Unix socket, a URI, or only
+// IsAddress reports whether Restate can decode the address of a node: a Unix socket, a URI, or only
 // the authority or the path of a URI. The node need not be reachable there.
-func isAddress(address string) bool {
+func IsAddress(address string) bool {
 	if strings.HasPrefix(address, "unix:") {
 		return true
 	}

@@ -16,8 +16,8 @@ func TestIsAddress_AgreesWithRestate(t *testing.T) {
 		},
 	} {
 		for _, address := range addresses {
-			if got := isAddress(address); got != want {
-				t.Errorf("isAddress(%q) = %t, want %t", address, got, want)
+			if got := IsAddress(address); got != want {
+				t.Errorf("IsAddress(%q) = %t, want %t", address, got, want)
 			}
 		}
 	}

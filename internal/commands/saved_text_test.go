@@ -44,7 +44,15 @@ func filesBelow(t *testing.T, dir, prefix string) map[string]string {
 	return files
 }
 
-func TestSavedText_GivesTheCleanReport(t *testing.T) {
+// A textInput is one kind of text, with a command that reads it and a pattern for its report.
+type textInput struct {
+	files         map[string]string
+	command, says string
+}
+
+// textInputs returns each kind of text input. The capture is in the folder "in".
+func textInputs(t *testing.T) map[string]textInput {
+	t.Helper()
 	examples := testpath.Module("snapshots/examples")
 	folder := func(dir string) map[string]string { return filesBelow(t, dir, "in/") }
 	with := func(files map[string]string, name, content string) map[string]string {
@@ -59,11 +67,7 @@ func TestSavedText_GivesTheCleanReport(t *testing.T) {
 	dump := testdump.Dump{}.FromCapture(os.DirFS(testpath.Captures("exports/healthy-3node-1.7.12")))
 	const suppression = "version: 1\nsuppressions:\n  - {rule: '*', entity: N4, reason: déjà vu}\n"
 
-	// The routes of a capture are its folder, an archive, and for a single file its name and a pipe.
-	for name, test := range map[string]struct {
-		files         map[string]string
-		command, says string
-	}{
+	return map[string]textInput{
 		"exported documents":      {export(), "check", "bifrost_config.json:"},
 		"documents in one file":   {map[string]string{"in/all.json": documents}, "check", "nodeset-removed-node"},
 		"full capture":            {folder(outage), "check", "OUTAGE"},
@@ -80,7 +84,12 @@ func TestSavedText_GivesTheCleanReport(t *testing.T) {
 			"in/listing.txt", readFile(t, listings, "listings/aws-ls.txt")), "check --all", "snapshot"},
 		"configuration": {with(export(), "lint.yaml", suppression), "check --config lint.yaml", "SUPPRESSED"},
 		"list of nodes": {with(export(), "nodes", "N1 # first\nN2\n"), "whatif --without @nodes", "N1 and N2"},
-	} {
+	}
+}
+
+// The routes of a capture are its folder, an archive, and for a single file its name and a pipe.
+func TestSavedText_GivesTheCleanReport(t *testing.T) {
+	for name, test := range textInputs(t) {
 		t.Run(name, func(t *testing.T) {
 			run := func(save func(string) string) (reports []string) {
 				t.Chdir(t.TempDir())

@@ -325,17 +325,27 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 		}
 		return reader.Capture()
 	}
-	if _, err := newPseudonymizer().verifySameReport(read(files), files); err != nil {
+	if _, err := newPseudonymizer().verifySameReport(read(files), files, files); err != nil {
 		t.Errorf("verifySameReport(the same files) = %v, want no error", err)
 	}
 	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.File) bool {
 		return strings.Contains(f.Name, "nodes_config")
 	})
-	if _, err := newPseudonymizer().verifySameReport(read(files), fewer); err == nil {
-		t.Error("verifySameReport(a copy without nodes_config) succeeded, want an error")
+	if _, err := newPseudonymizer().verifySameReport(read(files), fewer, files); err == nil {
+		t.Error("verifySameReport(a twin without nodes_config) succeeded, want an error")
+	}
+	if _, err := newPseudonymizer().verifySameReport(read(files), files, nil); err == nil {
+		t.Error("verifySameReport(an empty written copy) succeeded, want an error")
+	}
+	otherFindings := slices.Clone(files)
+	for i, f := range otherFindings {
+		otherFindings[i].Content = bytes.ReplaceAll(f.Content, []byte("read-write"), []byte("data-loss"))
+	}
+	if _, err := newPseudonymizer().verifySameReport(read(files), files, otherFindings); err == nil {
+		t.Error("verifySameReport(a written copy with other findings) succeeded, want an error")
 	}
 	damaged := read(append(files, load.File{Name: "notes.json", Content: []byte("{cut")}))
-	if _, err := newPseudonymizer().verifySameReport(damaged, files); err == nil {
+	if _, err := newPseudonymizer().verifySameReport(damaged, files, files); err == nil {
 		t.Error("verifySameReport(a copy without the damaged file) succeeded, want an error")
 	}
 }

@@ -7,5 +7,5 @@
 //
 // Start with redact.go. The rewriter (rewrite.go) classifies each file with the parsers that read
 // captures, and writes a new file of the same kind. It takes its rules from allowlist.go and its
-// replacements from pseudonyms.go. verify.go then checks both captures and compares the reports.
+// replacements from pseudonyms.go. verify.go then checks the original and the copy, and compares the reports.
 package redact

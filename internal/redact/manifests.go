@@ -1,6 +1,8 @@
 package redact
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"net/url"
 	"path"
@@ -15,13 +17,15 @@ import (
 )
 
 // learnContainers records what the files that describe the containers in configs do not show by
-// themselves: which files hold variables, and which hosts are domain names.
+// themselves: which files they use, and which hosts are domain names.
 func (r *rewriter) learnContainers(configs []*serverconfig.Server) {
+	r.mountedBy = make(map[string]string)
 	for _, config := range configs {
 		if config.Container == nil {
 			continue
 		}
 		for _, name := range config.MountedFiles() {
+			r.mountedBy[name] = string(config.Source.Name)
 			isTOML := func(file *serverconfig.Server) bool { return file.Container == nil && string(file.Source.Name) == name }
 			if path.Ext(name) != ".toml" && !slices.ContainsFunc(configs, isTOML) {
 				r.envFiles = append(r.envFiles, name)
@@ -49,6 +53,10 @@ func (r *rewriter) redactManifests(content []byte, configs []*serverconfig.Serve
 		}
 	}
 	documents, err := serverconfig.ManifestJSON(content)
+	r.uses = make(map[configMapKey]string)
+	for _, document := range documents {
+		r.learnUses(gjson.ParseBytes(document))
+	}
 	for _, document := range documents {
 		out = append(out, "---\n# may affect Restate\n"...) // the parser skips a document without that word
 		out = r.redactJSON(out, gjson.ParseBytes(document), loadAllowlist().manifests, denyAll)
@@ -58,6 +66,59 @@ func (r *rewriter) redactManifests(content []byte, configs []*serverconfig.Serve
 		out = []byte("services:\n  other:\n    image: other\n")
 	}
 	return out, err
+}
+
+// A configMapKey identifies a value in a ConfigMap or, without a key, all of its values.
+type configMapKey struct{ configMap, key string }
+
+// learnUses records the variable that each value of a ConfigMap defines in value, which is a part of a
+// manifest. For a whole ConfigMap, it records the prefix of the variables.
+func (r *rewriter) learnUses(value gjson.Result) {
+	if !value.IsObject() && !value.IsArray() || !r.chargeWork(1+len(value.Raw)/100) {
+		return
+	}
+	if all := value.Get("configMapRef.name"); all.Exists() {
+		r.uses[configMapKey{configMap: all.Str}] = value.Get("prefix").Str
+	} else if one := value.Get("valueFrom.configMapKeyRef"); one.Exists() {
+		r.uses[configMapKey{one.Get("name").Str, one.Get("key").Str}] = value.Get("name").Str
+	}
+	for _, inner := range value.ForEach {
+		r.learnUses(inner)
+	}
+}
+
+// redactConfigMap appends the data of the ConfigMap with the given name to out. Each value is redacted
+// as a configuration file, or as the variable that it defines.
+func (r *rewriter) redactConfigMap(out []byte, name string, data gjson.Result) []byte {
+	out = append(out, '{')
+	for key, value := range data.ForEach {
+		entry := configMapKey{name, key.Str}
+		variable := cmp.Or(r.uses[entry], r.uses[configMapKey{configMap: name}]+key.Str)
+		rule := loadAllowlist().manifests["data"].forElement(variable)
+		out = append(gjson.AppendJSONString(out, r.replaceConfigMapKey(entry)), ':')
+		out = append(r.redactJSON(out, value, loadAllowlist().manifests, rule), ',')
+	}
+	return append(bytes.TrimSuffix(out, []byte(",")), '}')
+}
+
+// replaceConfigMapKey redacts the key of entry, which may be the end of the name of a variable.
+func (r *rewriter) replaceConfigMapKey(entry configMapKey) string {
+	prefix := r.uses[configMapKey{configMap: entry.configMap}]
+	return strings.TrimPrefix(r.replaceVariableName(prefix+entry.key), r.replaceVariableName(prefix))
+}
+
+// replaceImage keeps only the name and the release of Restate's image, and replaces any other image.
+func (p *pseudonymizer) replaceImage(rule *fieldRule, image string) string {
+	tagged, _, _ := strings.Cut(path.Base(image), "@")
+	name, tag, _ := strings.Cut(tagged, ":")
+	release, _, _ := strings.Cut(tag, "-")
+	switch {
+	case !strings.HasPrefix(name, "restate") || !rule.allowed.MatchString(name):
+		return p.replaceName(image)
+	case rule.allowed.MatchString(name + ":" + release):
+		return name + ":" + release
+	}
+	return name
 }
 
 // A serviceVariable identifies an environment variable of a Compose service.
@@ -96,7 +157,7 @@ func (r *rewriter) redactEnvFile(content []byte) []byte {
 	out := []byte("# variables\n")
 	for _, assignment := range serverconfig.Assignments(content) {
 		name, value, _ := strings.Cut(assignment, "=")
-		out = fmt.Appendf(out, "%s=%q\n", r.replaceVariableName(name), r.redactSettingText(name, value))
+		out = fmt.Appendf(out, "%s=%q\n", r.replaceVariableName(name), r.redactVariable(name, value))
 	}
 	return out
 }
@@ -109,6 +170,10 @@ var (
 // replaceMount redacts a path in a container, or a volume in the form SOURCE:TARGET. A name that
 // suggests Restate's data gets a pseudonym that does too.
 func (p *pseudonymizer) replaceMount(mount string) string {
+	if strings.HasPrefix(mount, ".") { // may name a file of the capture
+		source, target, hasTarget := strings.Cut(mount, ":")
+		return p.replacePath(source) + wording.If(hasTarget, ":") + p.replaceMount(strings.TrimLeft(target, "."))
+	}
 	return mountElementPattern().ReplaceAllStringFunc(mount, func(name string) string {
 		switch {
 		case loadAllowlist().files["mount"].allowed.MatchString(name):

@@ -34,9 +34,6 @@ const (
 	KeepServices = "services"
 )
 
-// noticeFile is the file in a redacted capture that records which program redacted it.
-const noticeFile = "redacted.txt"
-
 // New redacts a capture. producer is the name of the program, for the notice in the result. keep
 // lists the kinds of names to preserve: KeepNodes, KeepServices or both.
 //
@@ -51,40 +48,43 @@ func New(original load.CaptureRef, producer string, keep ...string) (*Capture, e
 	if err != nil {
 		return nil, err
 	}
-	redactor := &rewriter{pseudonymizer: newPseudonymizer()}
+	named := original.NamedFiles()
+	notice := func(namedFiles []string) load.File { return original.RedactionNotice(producer, namedFiles) }
+	redactor := &rewriter{pseudonymizer: newPseudonymizer(), notice: notice, namedFiles: named}
 	redacted := &Capture{Stores: stores, Originals: redactor.originals}
 	if redacted.Files, err = redactor.redactCapture(capture, files, keep); err != nil {
 		return nil, err
 	}
 	redacted.OmittedFields = redactor.omittedFields
 
-	// A report sorts by name, and may name only the first zone or service of several. So it is compared
-	// with the report on a second copy, which differs only in that its pseudonyms keep the order.
-	twin := &rewriter{pseudonymizer: redactor.inOrder()}
+	twin := &rewriter{pseudonymizer: redactor.inOrder(), notice: notice, namedFiles: named}
 	twinFiles, err := twin.redactCapture(capture, files, keep)
 	if err != nil {
 		return nil, err
 	}
-	if redacted.HasSameSteps, err = twin.verifySameReport(capture, twinFiles); err != nil {
-		return nil, fmt.Errorf("%w. This is a limit of redact. To go on, redact only a part of the input, such as "+
-			"nodes_config.json and bifrost_config.json from `restate-lint export`", err)
+	if redacted.HasSameSteps, err = twin.verifySameReport(capture, twinFiles, redacted.Files); err != nil {
+		return nil, fmt.Errorf("%w. This is a limit of redact. To go on, %s", err, wayOn(capture))
 	}
-	redacted.Files = append(redacted.Files, load.File{
-		Name:    noticeFile,
-		Content: []byte(producer + " replaced the names and texts in this capture.\n"),
-	})
-	slices.SortFunc(redacted.Files, func(a, b load.File) int { return cmp.Compare(a.Name, b.Name) })
 	return redacted, nil
 }
 
-// redactCapture redacts the files of capture.
+// wayOn returns what the user can do if capture cannot be redacted.
+func wayOn(capture *evidence.Capture) string {
+	if mistakes := capture.Mistakes(); len(mistakes) > 0 && mistakes[0].Source != "" {
+		return fmt.Sprintf("replace or remove %v, which is damaged", mistakes[0].Source)
+	}
+	return "redact only a part of the input, such as nodes_config.json and bifrost_config.json from `restate-lint export`"
+}
+
+// redactCapture returns the files of the redacted copy of capture, sorted by name.
 func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, keep []string) ([]load.File, error) {
 	r.learnNames(capture, keep)
 	r.learnContainers(capture.Configs)
 	r.keepsTables = capture.HasPastedEvidence()
 	var redacted []load.File
+	var named []string
 	for _, file := range files {
-		if file.Name == noticeFile {
+		if file.Name == load.RedactionNoticeFile {
 			continue
 		}
 		rewritten, err := r.redactFile(file)
@@ -105,14 +105,19 @@ func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, k
 			rewritten.Name += ".toml"
 		}
 		redacted = append(redacted, *rewritten)
+		if r.namedFiles[file.Name] {
+			named = append(named, rewritten.Name)
+		}
 	}
+	redacted = append(redacted, r.notice(named))
+	slices.SortFunc(redacted, func(a, b load.File) int { return cmp.Compare(a.Name, b.Name) })
 	return redacted, nil
 }
 
 // IsRedacted reports whether path is a capture that this package has written.
 func IsRedacted(path string) bool {
 	found, err := load.Loader{}.FindOne(path)
-	return err == nil && slices.Contains(found.Files, noticeFile)
+	return err == nil && slices.Contains(found.Files, load.RedactionNoticeFile)
 }
 
 // learnNames records the kind of each cluster, node, host, service and handler name in capture, and

@@ -2,6 +2,7 @@ package load
 
 import (
 	"errors"
+	"io/fs"
 	"slices"
 
 	"restate-lint/snapshots/documents"
@@ -70,6 +71,11 @@ func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 	}
 	for _, config := range parsed.Configs { // files that a compose file mounts may not be in capture.Files
 		result.add(string(config.Source.Name), config.Source)
+		for _, name := range config.MountedFiles() { // an env file is merged into its container
+			if info, err := fs.Stat(capture.siblingFS(), name); fs.ValidPath(name) && err == nil && info.Mode().IsRegular() {
+				result.add(name, text.NewSource(capture.siblingFS(), name))
+			}
+		}
 	}
 	return result.files, len(parsed.Stores), result.err
 }

@@ -58,7 +58,7 @@ type Loader struct {
 //     Restate metadata document (even a malformed one), is named like such a document, or contains
 //     saved tables of the nodes or the logs. Source code does not count. A directory with nothing
 //     but one store somewhere below it is also a capture, and so is a directory whose
-//     subdirectories hold one store and partition snapshots.
+//     subdirectories hold one store and partition snapshots, or that has a RedactionNoticeFile.
 //   - The capture in a directory includes the files under the other export subdirectories (config,
 //     logs, restatectl, snapshots, sql). It includes the stores in the directory itself and under
 //     its subdirectories etcd, bucket and object-store. It also includes the databases of a Restate

@@ -180,6 +180,10 @@ func (s *search) captureAt(dir *folder) *candidate {
 	}
 	defining := lists.Filter(slices.Concat(dir.files, files, s.freeFiles(folders...)), isFree)
 	capture := &candidate{loc: dir.location, kind: s.kindOf(defining)}
+	if !capture.kind.definesCapture() && s.isRedactedCopy(dir) {
+		capture.kind = roleDocument
+		files = append(files, s.withRole(s.freeFiles(dir.folders...), roleConfig, roleInvalidConfig)...)
+	}
 	if !capture.kind.definesCapture() {
 		return nil
 	}

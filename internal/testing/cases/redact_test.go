@@ -2,14 +2,12 @@ package cases_test
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"restate-lint/internal/testing/testfile"
 )
 
-// A damaged export is a common reason to ask for help. Only a cut inside a value may be refused,
-// because the copy cannot keep a part of a name.
+// A damaged export is a common reason to ask for help.
 func TestRedact_AcceptsDamagedExports(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
@@ -24,9 +22,7 @@ func TestRedact_AcceptsDamagedExports(t *testing.T) {
 			}
 			for damage, content := range damagedCopies(t, name, testfile.Read(t, filepath.Join(export, name))) {
 				mustWrite(t, filepath.Join(dir, name), content)
-				got := run("redact", "-o", output, dir)
-				saysHowToGoOn := strings.Contains(strings.Join(strings.Fields(got.text), " "), "To go on")
-				if isExcused := strings.HasPrefix(damage, "cut ") && saysHowToGoOn; got.exit != 0 && !isExcused {
+				if got := run("redact", "-o", output, dir); got.exit != 0 {
 					t.Errorf("%s: redact exits with %d, want 0:\n%s", damage, got.exit, got.text)
 				}
 			}

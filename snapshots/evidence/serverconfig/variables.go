@@ -36,9 +36,9 @@ var genericVariables = map[string]string{
 // characters.
 const maxVariableNameLength = 200
 
-// settingForVariable returns the name of the setting that an environment variable sets, or "" if it
+// SettingForVariable returns the name of the setting that an environment variable sets, or "" if it
 // sets none.
-func settingForVariable(variable string) string {
+func SettingForVariable(variable string) string {
 	name, ok := strings.CutPrefix(variable, envPrefix)
 	if !ok || variable == configFileVariable || len(name) > maxVariableNameLength {
 		return genericVariables[variable]
@@ -59,7 +59,7 @@ func ParseVariableNames(names []byte) (settings []string) {
 		if !bytes.HasPrefix(field, []byte(envPrefix)) || bytes.Contains(field, []byte("=")) {
 			return nil
 		}
-		settings = append(settings, settingForVariable(string(field)))
+		settings = append(settings, SettingForVariable(string(field)))
 	}
 	return settings
 }
@@ -87,4 +87,10 @@ func (v variable) parseFor(setting string) any {
 		return parseEnvValue("[" + v.value + "]")
 	}
 	return v.value
+}
+
+// ParseVariable returns the value that a server reads from an environment variable or a flag that
+// sets setting. It has one of the types that Setting.Rejects takes.
+func ParseVariable(setting, name, value string) any {
+	return variable{name: name, value: value}.parseFor(setting)
 }
