@@ -19,7 +19,8 @@ func checkRedacts(t *testing.T, stdin string, arguments ...string) bool {
 		return false
 	}
 	shared := filepath.Join(t.TempDir(), "shared.tar")
-	if code, _, stderr := runCLI(t, strings.NewReader(stdin), append([]string{"redact", "-o", shared}, arguments...)...); code != 0 {
+	command := append([]string{"redact", "-o", shared}, arguments...)
+	if code, _, stderr := runCLI(t, strings.NewReader(stdin), command...); code != 0 {
 		if !strings.Contains(stderr, "takes one capture") {
 			t.Errorf("redact %s exits with %d, want 0:\n%s", arguments, code, stderr)
 		}

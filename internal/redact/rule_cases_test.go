@@ -37,7 +37,8 @@ func TestNew_KeepsFormOfValues(t *testing.T) {
 				"compose.yml": "services:\n  acme:\n    image: acme/restate:1.8.1-acme\n    environment: ['" + variable + "']\n",
 				"acme.env":    "RESTATE_NODE_NAME=acme\n'" + variable + "'\n",
 				"pod.yaml": "kind: Pod\napiVersion: v1\nmetadata: {name: acme}\nspec:\n  containers:\n" +
-					"  - {image: 'restatedev/restate:1.8.1', env: [{name: " + strings.Replace(variable, "=", ", value: '", 1) + "'}]}\n",
+					"  - {image: 'restatedev/restate:1.8.1', " +
+					"env: [{name: " + strings.Replace(variable, "=", ", value: '", 1) + "'}]}\n",
 			} {
 				out := strings.ToLower(concatFiles(redactedFiles(t, map[string]string{name: content})))
 				if strings.Contains(out, "acme") || strings.Contains(out, "47114711") {
