@@ -218,3 +218,12 @@
   exit: [1]
   json:
     'captures.0.findings.#(rule=="node-unreachable")#.subject.node': [N1, N2]
+
+# The node stopped while the script asked for sealed segments, so an empty disk would not show.
+- run: check stopping-during-capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.data: unknown
+- run: whatif --replication 2 stopping-during-capture.tar.gz
+  exit: [1, 3]
+  says: [copies of a sealed segment]
