@@ -13,82 +13,65 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// A news is the worst thing to say about an entry that fails. It decides the headline, the order of
-// the entries, and the warning before the command that accepts them.
+// A news is the worst thing that the comparison says about an entry. The damage to its cluster is
+// a separate matter: see Entry.Harm.
 type news struct {
 	// singular and plural are the clause in the headline.
 	singular, plural string
-	// isHarm is true if the cluster is damaged, and not only changed.
-	isHarm  bool
-	applies func(*Entry) bool
+	kind             newsKind
+	applies          func(*Entry) bool
 }
+
+type newsKind int
+
+const (
+	neutral newsKind = iota
+	symptom          // the cluster is less healthy, which goes without saying in an outage
+	fault            // like symptom, but accepting needs a warning
+	loss             // accepting needs a warning, and an outage does not imply it
+)
+
+func (n news) isHarm() bool { return n.kind == fault || n.kind == loss }
 
 // allNews is ordered from the worst news to the least. The last one applies to every entry.
 var allNews = []news{
-	{"has an outage", "have an outage", true, changed((*golden.Difference).IsOutage)},
-	{"has an outage, and no golden file", "have outages, and no golden file", true, func(e *Entry) bool {
-		return e.Danger == golden.Outage && e.State == golden.Missing
-	}},
-	{"has an outage, and could not be compared", "have outages, and could not be compared", true, uncompared(golden.Outage)},
-	{"has lost data, and could not be compared", "have lost data, and could not be compared", true, uncompared(golden.DataLost)},
-	{"has lost data", "have lost data", true, changed(dataBecame(statediff.DataLost))},
-	{"is of another cluster", "are of other clusters", true, changed((*golden.Difference).IsOtherCluster)},
-	{"has lost logs or segments", "have lost logs or segments", true, changed(func(d *golden.Difference) bool {
+	{"is of another cluster", "are of other clusters", loss, changed((*golden.Difference).IsOtherCluster)},
+	{"has lost logs or segments", "have lost logs or segments", loss, changed(func(d *golden.Difference) bool {
 		return !d.IsOlder() && (d.LogsVanished || d.Rewind.IsDeletion)
 	})},
-	{"went back to an earlier state", "went back to an earlier state", true, changed(func(d *golden.Difference) bool {
+	{"went back to an earlier state", "went back to an earlier state", loss, changed(func(d *golden.Difference) bool {
 		return d.IsOlder() || !d.Rewind.IsZero()
 	})},
-	{"has a new error, and data is at risk", "have new errors, and data is at risk", true, func(e *Entry) bool {
-		return changed(func(d *golden.Difference) bool {
-			isAtRisk := e.Danger == golden.DataAtRisk || dataBecame(statediff.DataAtRisk)(d)
-			return hasNewError(d) && isAtRisk || slices.ContainsFunc(d.Findings, golden.IsHiddenError)
-		})(e)
-	}},
-	{"has a new error", "have new errors", true, changed(hasNewError)},
-	{"may have lost records", "may have lost records", true, changed(func(d *golden.Difference) bool {
+	{"has a new error", "have new errors", fault, changed(hasNewError)},
+	{"may have lost records", "may have lost records", loss, changed(func(d *golden.Difference) bool {
 		return slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.Kind == statediff.FindingSealedEmpty })
 	})},
-	{"has an error, and no golden file", "have errors, and no golden file", true, func(e *Entry) bool {
+	{"has an error and no golden file", "have errors and no golden file", fault, func(e *Entry) bool {
 		return e.State == golden.Missing && e.hasProblem(lint.Error)
 	}},
-	{"has an error, and could not be compared", "have errors, and could not be compared", true, func(e *Entry) bool {
-		return e.hasProblem(lint.Error)
+	{"has an error and could not be compared", "have errors and could not be compared", fault, func(e *Entry) bool {
+		return e.State != golden.Matching && e.hasProblem(lint.Error)
 	}},
-	{"has data at risk", "have data at risk", true, changed(dataBecame(statediff.DataAtRisk))},
-	{"may have lost data", "may have lost data", true, changed(hasPossibleLoss)},
-	{"may have lost data, and has no golden file", "may have lost data, and have no golden file", true, func(e *Entry) bool {
+	{"may have lost data", "may have lost data", loss, changed(hasPossibleLoss)},
+	{"may have lost data and has no golden file", "may have lost data and have no golden file", loss, func(e *Entry) bool {
 		return e.State == golden.Missing && e.Changes() != nil && hasPossibleLoss(e.Changes())
 	}},
-	{"has changed while data is at risk", "have changed while data is at risk", true, func(e *Entry) bool {
-		return e.Danger == golden.DataAtRisk && changed(removesNode)(e)
-	}},
-	{"could not be compared", "could not be compared", false, inState(golden.Unreadable)},
-	{"has changed, and could not be checked", "have changed, and could not be checked", false, func(e *Entry) bool {
+	{"could not be compared", "could not be compared", neutral, inState(golden.Unreadable)},
+	{"has changed and could not be checked", "have changed and could not be checked", neutral, func(e *Entry) bool {
 		return e.Unchecked != nil
 	}},
-	{"has a new warning", "have new warnings", false, func(e *Entry) bool {
+	{"has a new warning", "have new warnings", symptom, func(e *Entry) bool {
 		return e.State == golden.Different && e.hasProblem(lint.Warning)
 	}},
-	{"is less healthy", "are less healthy", false, changed((*golden.Difference).HealthGotWorse)},
-	{"differs from its golden file", "differ from their golden files", false, inState(golden.Different)},
-	{"has no golden file", "have no golden file", false, inState(golden.Missing)},
-	{"no longer exists", "no longer exist", false, func(*Entry) bool { return true }},
+	{"is less healthy", "are less healthy", symptom, changed((*golden.Difference).HealthGotWorse)},
+	{"differs from its golden file", "differ from their golden files", neutral, inState(golden.Different)},
+	{"has no golden file", "have no golden file", neutral, inState(golden.Missing)},
+	{"passes", "pass", neutral, inState(golden.Matching)},
+	{"no longer exists", "no longer exist", neutral, func(*Entry) bool { return true }},
 }
 
 func inState(state golden.ComparisonState) func(*Entry) bool {
 	return func(e *Entry) bool { return e.State == state }
-}
-
-// uncompared returns a condition for a cluster in the given danger that has no usable golden file.
-func uncompared(danger golden.Danger) func(*Entry) bool {
-	return func(e *Entry) bool { return e.Danger == danger && e.State != golden.Different }
-}
-
-func removesNode(d *golden.Difference) bool {
-	return slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
-		return e.Kind == analyze.NodeEntity && e.Fact == "" && e.Entities[0].After.Text == ""
-	})
 }
 
 // changed returns a condition that applies the given one to the Changes from a golden file.
@@ -96,18 +79,10 @@ func changed(holds func(*golden.Difference) bool) func(*Entry) bool {
 	return func(e *Entry) bool { return e.State == golden.Different && e.Changes() != nil && holds(e.Changes()) }
 }
 
-func dataBecame(value statediff.HealthValue) func(*golden.Difference) bool {
-	return func(d *golden.Difference) bool {
-		return slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
-			return e.IsAboutHealth() && e.Fact == statediff.DataFact && e.Entities[0].After.Text == string(value) &&
-				e.Entities[0].Before.Text != string(statediff.DataLost)
-		})
-	}
-}
-
 func hasNewError(d *golden.Difference) bool {
 	return slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool {
-		return golden.IsNewError(c) || c.Kind == statediff.FindingNewlyVisible && c.Severity == lint.Error && !c.Suppressed
+		return golden.IsNewError(c) || golden.IsHiddenError(c) ||
+			c.Kind == statediff.FindingNewlyVisible && c.Severity == lint.Error && !c.Suppressed
 	})
 }
 
@@ -119,51 +94,100 @@ func (e *Entry) hasProblem(severity lint.Severity) bool {
 	return slices.ContainsFunc(e.NewProblems(), func(p *analyze.Problem) bool { return p.Severity == severity })
 }
 
-// urgency returns the index in allNews of an entry that fails.
-func (e *Entry) urgency() int {
-	return slices.IndexFunc(allNews, func(n news) bool { return n.applies(e) })
+// Harm returns the damage to the cluster of the entry: what the verdict on the capture says, and the
+// risk of a hidden error, which only the comparison shows.
+func (e *Entry) Harm() golden.Harm {
+	harm := e.Comparison.Harm
+	if d := e.Changes(); d != nil && !harm.IsDataLost && slices.ContainsFunc(d.Findings, golden.IsHiddenError) {
+		harm.IsDataAtRisk = true
+	}
+	return harm
 }
 
-// byUrgency groups the entries by their news, the worst first.
+// A story is all that the headline says about an entry.
+type story struct {
+	harm   golden.Harm
+	news   int // the index in allNews
+	passes bool
+}
+
+func (e *Entry) story() story {
+	harm := e.Harm()
+	return story{harm, slices.IndexFunc(allNews, func(n news) bool {
+		return !(harm.HasOutage && (n.kind == symptom || n.kind == fault)) && n.applies(e)
+	}), e.State == golden.Matching}
+}
+
+func (s story) isHarm() bool { return !s.harm.IsZero() || allNews[s.news].isHarm() }
+
+// rank returns the key that sorts the worst story first. A risk that is no news comes after the
+// harm that is.
+func (s story) rank() []int {
+	first := func(holds bool) int { return slices.Index([]bool{true, false}, holds) }
+	h := s.harm
+	return []int{
+		first(h.HasOutage), first(h.IsDataLost), first(h.ForbidsStarts), first(allNews[s.news].isHarm()),
+		first(s.isHarm()), s.news, first(h.IsDataAtRisk), first(h.ForbidsStops),
+	}
+}
+
+// tell returns the clause about count entries without its subject, such as "has a new error, and data
+// is at risk".
+func (s story) tell(count int) string {
+	h, n := s.harm, allNews[s.news]
+	clause := wording.Plural(count, n.singular, n.plural)
+	outage := wording.If(h.HasOutage, wording.Plural(count, "has an outage", "have an outage"))
+	data := wording.If(h.IsDataLost, "data is lost") + wording.If(h.IsDataAtRisk, "data is at risk")
+	if s.passes {
+		clause = wording.JoinNonEmpty(", but ", clause, wording.JoinNonEmpty(", and ", outage, data))
+	} else {
+		clause = wording.JoinNonEmpty(", and ", wording.JoinNonEmpty(" and ", outage, clause), data)
+	}
+	return wording.JoinNonEmpty(": ", clause, cmp.Or(
+		wording.If(h.ForbidsStarts, "do not start or restart any node"),
+		wording.If(h.ForbidsStops, "do not stop or restart any node")))
+}
+
+// byUrgency groups the entries by their story, the worst first.
 func byUrgency(entries []*Entry) [][]*Entry {
-	groups := lists.GroupBy(entries, (*Entry).urgency)
-	slices.SortFunc(groups, func(a, b []*Entry) int { return a[0].urgency() - b[0].urgency() })
+	groups := lists.GroupBy(entries, (*Entry).story)
+	slices.SortFunc(groups, func(a, b []*Entry) int { return slices.Compare(a[0].story().rank(), b[0].story().rank()) })
 	return groups
 }
 
-// ShowsHarm reports whether some capture fails because its cluster is damaged.
-func (r *Report) ShowsHarm() bool {
-	failures := r.Failures()
-	return len(failures) > 0 && allNews[failures[0].urgency()].isHarm
+// AcceptsHarm reports whether accepting the captures would record the report of a damaged cluster.
+func (r *Report) AcceptsHarm() bool {
+	outdated := lists.Filter(r.Tolerated(), func(e *Entry) bool { return e.Outdated != "" })
+	return slices.ContainsFunc(append(r.Failures(), outdated...), func(e *Entry) bool { return e.story().isHarm() })
 }
 
-// Harm returns a clause such as "has an outage" if the entry fails because its cluster is damaged,
-// and otherwise "".
-func (e *Entry) Harm() string {
-	n := allNews[e.urgency()]
-	return wording.If(n.isHarm && e.State != golden.Matching, n.singular)
-}
-
-// HarmLine returns the headline, as a line for the end of a log, if r.ShowsHarm, and otherwise "".
-func (r *Report) HarmLine() string {
-	if !r.ShowsHarm() {
-		return ""
-	}
-	return "Failed: " + r.headline() + "\n"
-}
-
-// headline returns why the run fails, the worst news first, such as "captures/prod has a new
-// error". If the run passes, it returns the Summary.
-func (r *Report) headline() (clauses string) {
-	for _, same := range byUrgency(lists.Filter(r.Failures(), func(e *Entry) bool { return !e.IsRepeat() })) {
-		n, subject := allNews[same[0].urgency()], nameOrCount(same)
-		if n.isHarm && len(same) > maxNamesInHeading {
+// tell returns the stories of the entries that fail or are damaged, the worst first, such as
+// "captures/prod has a new error". If onlyHarm is set, it omits the mere changes.
+func (r *Report) tell(onlyHarm bool) (clauses string) {
+	told := lists.Filter(append(r.Failures(), r.Tolerated()...), func(e *Entry) bool {
+		return !e.IsRepeat() && (e.State != golden.Matching && !onlyHarm || e.story().isHarm())
+	})
+	for _, same := range byUrgency(told) {
+		s, subject := same[0].story(), nameOrCount(same)
+		if s.isHarm() && len(same) > maxNamesInHeading {
 			subject = same[0].Name() + " and " + wording.Count(len(same)-1, "more capture")
 		}
-		clauses = wording.JoinNonEmpty("; ", clauses, subject+" "+wording.Plural(len(same), n.singular, n.plural))
+		clauses = wording.JoinNonEmpty("; ", clauses, subject+" "+s.tell(len(same)))
 	}
-	if len(r.ConfigErrors) > 0 {
-		return wording.JoinNonEmpty("; ", wording.If(r.ShowsHarm(), clauses), report.ConfigMistake)
+	return clauses
+}
+
+// WorstNews returns the part of the Headline about damaged clusters, or "" if there is none.
+func (r *Report) WorstNews() string { return r.tell(true) }
+
+// Headline returns the damage to the clusters and the reasons why the run fails, the worst first. If
+// the run passes, it ends with the Summary.
+func (r *Report) Headline() string {
+	switch {
+	case len(r.ConfigErrors) > 0:
+		return wording.JoinNonEmpty("; ", r.WorstNews(), report.ConfigMistake)
+	case len(r.Failures()) == 0:
+		return wording.JoinNonEmpty("; ", r.WorstNews(), r.Summary())
 	}
-	return cmp.Or(clauses, r.Summary())
+	return r.tell(false)
 }
