@@ -1,22 +1,26 @@
 package golden
 
 import (
+	"cmp"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 )
 
 // This file prepares a comparison for a report that must not show any text of the capture. That is
-// the case if a redaction matches nothing: it may be mistyped, and then nothing tells which text it
-// should have hidden. Only what is known to consist of ids and fixed words is copied.
+// the case if Store.CheckRedactions doubts a redaction: if it is mistyped, nothing tells which text
+// it should have hidden. Only what is known to consist of ids and fixed words is copied.
 
 // WithholdNames removes all names, addresses and settings from c. Its state stays the same. The
 // result must not be accepted.
 func (c *Comparison) WithholdNames() {
 	c.Difference = c.WithoutNames()
+	c.WithholdReason()
 	c.ToleratedErrors = lists.Map(c.ToleratedErrors, func(t ToleratedError) ToleratedError {
 		t.Fingerprint, t.Title = anonymous(t.Fingerprint, t.Title)
 		return t
@@ -62,6 +66,25 @@ func (d *Difference) WithoutNames() *Difference {
 	return withheld
 }
 
+const detailsWithheld = "details withheld"
+
+// WithholdReason is the part of WithholdNames for the reason why the capture was not checked. Of its
+// mistakes, only the positions remain.
+func (c *Comparison) WithholdReason() {
+	u := c.Unchecked
+	if u == nil {
+		return
+	}
+	kept := &analyze.Unchecked{Cause: u.Cause, Reason: string(u.Cause) + ", " + detailsWithheld}
+	kept.Mistakes = reworded(u.Mistakes, func(g documents.Gap) string {
+		return cmp.Or(wording.If(g.Flaw == documents.CutOff, "the file is cut off"), detailsWithheld)
+	})
+	if len(kept.Mistakes) > 0 {
+		kept.Reason = kept.Mistakes[0].String()
+	}
+	c.Unchecked, c.Problem = kept, wording.If(c.Problem != "", "not checked: "+kept.Reason)
+}
+
 func anonymousFinding(r statediff.Record) *lint.Finding {
 	f := &lint.Finding{Rule: r.Rule, Severity: r.Severity, Affected: r.Affected}
 	f.Subject = lint.Subject{Node: r.Subject.Node, Log: r.Subject.Log, Partition: r.Subject.Partition}
@@ -80,10 +103,10 @@ func anonymous(fingerprint, title string) (anonymousFingerprint, anonymousTitle 
 	rule, entity, _ := strings.Cut(fingerprint, "@")
 	node := parseOutermostEntity(entity).Node
 	if node == nil {
-		return rule + "@cluster", "details withheld"
+		return rule + "@cluster", detailsWithheld
 	}
 	if !lint.IsAbsentMemberRule(rule) {
-		title = node.String() + ": details withheld"
+		title = node.String() + ": " + detailsWithheld
 	}
 	return rule + "@node/" + node.String(), title
 }

@@ -324,9 +324,6 @@ func (f *File) EnabledRules() []*lint.Rule {
 // FileName is the name of the configuration file that a Resolver searches for.
 const FileName = ".restate-lint.yaml"
 
-// misspelledFileName is a common misspelling of FileName, which is reported as an error.
-const misspelledFileName = ".restate-lint.yml"
-
 // nearestFiles caches the path of the nearest configuration file for each directory. That saves
 // lookups, because many captures share their parent directories.
 type nearestFiles map[string]string
@@ -334,8 +331,8 @@ type nearestFiles map[string]string
 // find searches dir and its ancestors for FileName, and returns the absolute path of the nearest
 // one, or "" if there is none.
 //
-// So that no configuration is silently ignored, it returns an error for a file named
-// .restate-lint.yml and for a FileName that is not a regular file. That includes symlinks, which
+// So that no configuration is silently ignored, it returns an error for a similar name, such as
+// .restate-lint.yml, and for a FileName that is not a regular file. That includes symlinks, which
 // could point outside an untrusted capture.
 func (known nearestFiles) find(dir string) (string, error) {
 	if file, ok := known[dir]; ok {
@@ -371,10 +368,7 @@ func findIn(dir string) (string, error) {
 	default:
 		return file, nil
 	}
-	if _, err := os.Lstat(filepath.Join(dir, misspelledFileName)); err == nil {
-		return "", fmt.Errorf("%s: must be named %s", filepath.Join(dir, misspelledFileName), FileName)
-	}
-	return "", nil
+	return "", safefile.CheckSpelling(dir, FileName)
 }
 
 // Read reads and parses the configuration file at path. name identifies the file in messages.

@@ -63,7 +63,7 @@ func (s *Suppressor) isRebuilt(capture string) bool {
 // configuration file in or above the capture's directory, or else in or above the working
 // directory.
 //
-// It returns an error if it finds a file named .restate-lint.yml, or a FileName that is not a
+// It returns an error if it finds a name such as .restate-lint.yml, or a FileName that is not a
 // regular file. It also returns any error from Read, in which case only Path and Origin are set in
 // the result.
 func (r *Resolver) Resolve(capturePath string) (Resolution, error) {
