@@ -81,6 +81,11 @@ func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, k
 	r.learnNames(capture, keep)
 	r.learnContainers(capture.Configs)
 	r.keepsTables = capture.HasPastedEvidence()
+	for _, gap := range capture.Gaps {
+		if gap.IsLostOutput {
+			r.lostOutputs = append(r.lostOutputs, string(gap.Source))
+		}
+	}
 	var redacted []load.File
 	var named []string
 	for _, file := range files {

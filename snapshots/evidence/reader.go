@@ -30,6 +30,7 @@ type Reader struct {
 	hasDump     bool // a status dump was read
 	// nearbyTables holds the tables that ReadNearbyNodeList has read.
 	nearbyTables []*pasted.Output
+	openTables   []*pasted.Table // see recordCutTables
 }
 
 // NewReader returns a Reader for an empty snapshot with the given name.
@@ -44,7 +45,7 @@ func (r *Reader) reset(name string) {
 	r.metadata = snapshots.NewBuilder(name)
 	r.capture = FromMetadata(r.metadata.Snapshot())
 	r.live = newLiveState()
-	r.hasDump, r.nearbyTables = false, nil
+	r.hasDump, r.nearbyTables, r.openTables = false, nil, nil
 }
 
 // ListInputs makes r record in Snapshot.Inputs what it finds in each file. It is meant for files
@@ -70,6 +71,9 @@ func (r *Reader) ReadMounts(fsys fs.FS) {
 				return string(gap.Source) == name && gap.Reason == errResemblesConfig.Error()
 			})
 			f := newInputFile(text.NewSource(fsys, name), "", false)
+			r.capture.unrelatedFiles = slices.DeleteFunc(r.capture.unrelatedFiles, func(other text.Untrusted) bool {
+				return other == f.Name
+			})
 			f.mounted = true
 			r.read(f)
 		}
@@ -83,7 +87,16 @@ func (r *Reader) Metadata() *snapshots.Builder { return r.metadata }
 // ReadFile detects the format of source and adds its contents to the capture. The parameter named
 // is true if the user passed this file explicitly, as opposed to its directory. Unrecognized
 // content is then recorded as a gap.
-func (r *Reader) ReadFile(source *text.Source, named bool) { r.read(newInputFile(source, "", named)) }
+func (r *Reader) ReadFile(source *text.Source, named bool) {
+	file := newInputFile(source, "", named)
+	gapsBefore := len(r.capture.Gaps)
+	r.read(file)
+	if gaps := r.capture.Gaps[gapsBefore:]; len(gaps) == 0 {
+		r.accountFor(file)
+	} else {
+		nameTextFault(file, &gaps[0])
+	}
+}
 
 func (r *Reader) read(file *inputFile) {
 	r.metadata.AddInputFile(string(file.Name))

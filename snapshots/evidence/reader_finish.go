@@ -26,6 +26,7 @@ func (r *Reader) Capture() *Capture {
 	capture := r.capture
 	capture.Progress = r.live.progress.finalize()
 	capture.IngressReadsFailed = r.live.hasIngressReads && len(capture.Progress.Reads()) == 0
+	r.recordCutTables()
 	capture.finalizeEvidence()
 
 	capture.Origin.HasOnlySettings = capture.HasOnlySettings()

@@ -290,6 +290,9 @@ func (r *Reader) addPastedTables(file *inputFile, found *transcript) {
 		}
 		capture.Observations = append(capture.Observations, rows...)
 		capture.addStatusRows(table, rows)
+		if table.IsOpen && showsLiveness(table) && (table.Command == pasted.Status || table.Command == pasted.NodesList) {
+			r.openTables = append(r.openTables, table)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package pasted
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -80,6 +81,23 @@ func recognize(columns []string) Command {
 	return ""
 }
 
+var (
+	titlePattern  = text.LazyRegexp(`Node [Cc]onfiguration \(?v\d+\)? *(?:[\r\n\\]|$)`)
+	headerPattern = text.LazyRegexp(`[A-Z][A-Z_-]+(?:[ \t│┆|]+[A-Z][A-Z_-]+){2,}`)
+)
+
+// HasHeading reports whether content has the title or the column names of one of restatectl's tables,
+// even if ReadTables cannot read that table.
+func HasHeading(content []byte) bool {
+	if !bytes.Contains(content, []byte("Node ")) && !bytes.Contains(content, []byte("NODE")) &&
+		!bytes.Contains(content, []byte("LOGLET")) {
+		return false
+	}
+	content = text.StripColors(content)
+	isKnown := func(header []byte) bool { return recognize(strings.Fields(string(header))) != "" }
+	return titlePattern().Match(content) || slices.ContainsFunc(headerPattern().FindAll(content, -1), isKnown)
+}
+
 // A Table is a table that restatectl printed. A list of fields, as `replicated-loglet info` prints
 // it, is a table with one row.
 type Table struct {
@@ -91,6 +109,9 @@ type Table struct {
 	// Partial is set if rows may be missing: the command was filtered, or the text was shortened,
 	// interrupted or truncated.
 	Partial bool
+	// IsOpen is set if the file ends in a line of the table, without a line break, and the command
+	// was not filtered. The file may have been cut off.
+	IsOpen bool
 	// NodesVersion is the version in the last title "Node Configuration" before the table, or 0.
 	NodesVersion uint64
 }

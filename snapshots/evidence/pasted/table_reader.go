@@ -41,7 +41,14 @@ func ReadTables(source *text.Source, content []byte, from int) (tables []*Table,
 	if endsInRow && source == source.Original() {
 		reader.markPartial()
 	}
+	lastLine := content[bytes.LastIndexByte(content, '\n')+1:]
+	endsInKey := reader.grid != nil && !reader.grid.interrupted && rowStartPattern().Match(lastLine)
+	isOpen := (endsInRow || endsInKey) && !reader.filtered && source == source.Original()
+	count := len(reader.tables)
 	reader.endTable()
+	if len(reader.tables) > count {
+		reader.tables[count].IsOpen = isOpen
+	}
 	for _, t := range reader.tables {
 		// Only the last line of `logs describe` tells whether it has shown all segments.
 		if t.Command == LogsDescribeExtra && !reader.isCounted[t] {
@@ -115,6 +122,8 @@ var (
 	fieldPattern       = text.LazyRegexp(`^([A-Z][A-Za-z ]{1,20}): `)
 	// idPattern matches the id of a node, log, segment or partition, with which rows begin.
 	idPattern = text.LazyRegexp(`^N?\d[\d:]*$`)
+	// rowStartPattern matches a line that ends before the second cell of a node's row.
+	rowStartPattern = text.LazyRegexp(`^(?: +| *N[\d:]* *)$`)
 	// elisionPattern matches a line that a person put in place of omitted lines.
 	elisionPattern = text.LazyRegexp(`(?i)^[\[(<]?(?:\.\.\.|…|snip)`)
 	// filterPattern matches a command that drops rows: a pipe, or a clause of SQL.
