@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/spelling"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -80,7 +81,8 @@ func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]clus
 			id, err := resolveNode(capture.Nodes, selector)
 			if err != nil {
 				problems = append(problems, err.Error())
-				knownNodesHint = "; known nodes: " + listRegisteredNodes(capture)
+				knownNodesHint = "; known nodes: " + listRegisteredNodes(capture) +
+					spelling.DidYouMeanName(selector, namedSelectors(capture.Nodes))
 			}
 			ids = append(ids, id)
 			continue
@@ -167,6 +169,19 @@ func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.
 	return ids[0], nil
 }
 
+// namedSelectors returns the selectors other than ids that match a node.
+func namedSelectors(nodes *snapshots.NodesConfiguration) (selectors []string) {
+	for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" }) {
+		selectors = append(selectors, node.Name.String())
+	}
+	for _, scope := range selectorScopes {
+		for name := range lists.SortedEntries(nodesByDomain(nodes, scope)) {
+			selectors = append(selectors, scope.String()+":"+name, name)
+		}
+	}
+	return selectors
+}
+
 // resolveDomain returns the nodes in the named zone or region, or an error if there are none.
 func resolveDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope, name string) (NodeList, error) {
 	domains := nodesByDomain(nodes, scope)
@@ -174,8 +189,9 @@ func resolveDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope, nam
 	case len(domains) == 0:
 		return nil, fmt.Errorf("no node has a %v", scope)
 	case len(domains[name]) == 0:
-		known := wording.JoinAnd(slices.Sorted(maps.Keys(domains)))
-		return nil, fmt.Errorf("no node is in that %v; known %vs: %s", scope, scope, known)
+		known := slices.Sorted(maps.Keys(domains))
+		return nil, fmt.Errorf("no node is in that %v; known %vs: %s%s",
+			scope, scope, wording.JoinAnd(known), spelling.DidYouMeanName(name, known))
 	}
 	return domains[name], nil
 }

@@ -16,14 +16,31 @@ func DidYouMean(input string, candidates []string) string {
 	return ""
 }
 
+// DidYouMeanName is like DidYouMean for the names of nodes and zones. Similar names belong to
+// different machines, so it suggests only one that differs from input in letter case or punctuation.
+func DidYouMeanName(input string, names []string) string {
+	plain := strings.NewReplacer("-", "", "_", "", ".", "", " ", "").Replace
+	for _, name := range names {
+		if name != input && strings.EqualFold(plain(name), plain(input)) {
+			return "; did you mean " + name + "?"
+		}
+	}
+	return ""
+}
+
 // negations are the words with which people turn something off.
 var negations = []string{"no", "none", "never", "nothing", "off", "false", "disabled"}
 
-// Nearest returns the first candidate that has input as a prefix, or else the one with the smallest
-// edit distance. It returns "" if every distance exceeds len(input)/3+1. Input longer than 100
+// Nearest returns the first candidate that equals input, or else has it as a prefix, or else has the
+// smallest edit distance.
+//
+// It returns "" if every distance exceeds len(input)/3+1. Input longer than 100
 // bytes is matched by prefix only. Letter case is ignored. A negation is near only to another one,
 // so that "none" suggests "never", and not "note".
 func Nearest(input string, candidates []string) string {
+	if i := slices.IndexFunc(candidates, func(word string) bool { return strings.EqualFold(word, input) }); i >= 0 {
+		return candidates[i]
+	}
 	input = strings.ToLower(input)
 	best, bestDistance := "", len(input)/3+2
 	for _, candidate := range candidates {

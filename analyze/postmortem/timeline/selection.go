@@ -105,6 +105,22 @@ func (t *Timeline) selectHistory(selection Selection) {
 // LookupNodes returns the nodes of the server logs and the captures that word means. See
 // cluster.SelectTypedNode.
 func (t *Timeline) LookupNodes(word string) []cluster.NodeID {
+	names := t.namesByNode()
+	return lists.Filter(cluster.SelectTypedNode(word, names), func(id cluster.NodeID) bool {
+		_, isKnown := names[id]
+		return isKnown
+	})
+}
+
+// KnownNodeNames returns the names that LookupNodes accepts, in the order of the nodes' ids.
+func (t *Timeline) KnownNodeNames() (all []string) {
+	for _, names := range lists.SortedEntries(t.namesByNode()) {
+		all = append(all, names...)
+	}
+	return all
+}
+
+func (t *Timeline) namesByNode() map[cluster.NodeID][]string {
 	names := make(map[cluster.NodeID][]string)
 	for _, n := range t.Nodes {
 		names[n.ID] = append([]string{n.Name}, n.loggedNames...)
@@ -112,8 +128,5 @@ func (t *Timeline) LookupNodes(word string) []cluster.NodeID {
 	for id, captured := range t.captured.names {
 		names[id] = append(names[id], lists.Map(captured, func(name text.Untrusted) string { return string(name) })...)
 	}
-	return lists.Filter(cluster.SelectTypedNode(word, names), func(id cluster.NodeID) bool {
-		_, isKnown := names[id]
-		return isKnown
-	})
+	return names
 }
