@@ -146,14 +146,15 @@ type UnreadableSegments struct {
 }
 
 // UnreadableSegments returns the needed segments that are unreadable without the nodes in
-// Unresponsive.
-func (st *Status) UnreadableSegments() (unreadable UnreadableSegments) {
+// Unresponsive, and without the given ones.
+func (st *Status) UnreadableSegments(without ...cluster.NodeID) (unreadable UnreadableSegments) {
+	isLeft := func(id cluster.NodeID) bool { return st.isResponsive(id) && !slices.Contains(without, id) }
 	model := st.evidence.Durability
 	for _, partition := range model.Partitions() {
 		for i := range partition.NeededSegments() {
 			segment := &partition.Log.Segments[i]
 			id := cluster.NewLogletID(partition.Log.ID, segment.Index)
-			switch model.IsReadable(segment, st.isResponsive) {
+			switch model.IsReadable(segment, isLeft) {
 			case sim.No:
 				unreadable.Certain = append(unreadable.Certain, id)
 			case sim.Unknown:
