@@ -92,7 +92,7 @@ type captureFacts struct {
 	names              map[cluster.NodeID][]text.Untrusted
 	partitions         int  // the number of partitions, or 0 without captures
 	reliesOnModifiedAt bool // see pair.reliesOnModifiedAt
-	hasUndated         bool // a capture has its place among the others only from its metadata
+	hasUndated         bool // several captures have their order only from their metadata
 	newest             Time // when the last capture began, or 0
 	lastChecked        checkOutcome
 }
@@ -176,8 +176,7 @@ func readHistory(series Series, replacements []*discontinuity, logs *logIndex) h
 	if i := slices.IndexFunc(samples, func(s *Sample) bool { return !s.isDated() && dated.HasYearLast(s.name) }); i >= 0 {
 		h.summary.YearLast = samples[i].name
 	}
-	versioned := lists.Filter(samples, (*Sample).hasVersions)
-	h.captured.hasUndated = len(versioned) > 1 && !lists.All(versioned, (*Sample).isDated)
+	h.captured.hasUndated = len(lists.Filter(samples, func(s *Sample) bool { return !s.isDated() && s.hasVersions() })) > 1
 	if misdated := findMisdated(samples); misdated != nil {
 		h.summary.Misdated = misdated.name
 		samples = withoutLocalTimes(samples)
