@@ -368,7 +368,7 @@ func findIn(dir string) (string, error) {
 	default:
 		return file, nil
 	}
-	return "", safefile.CheckSpelling(dir, FileName)
+	return "", safefile.CheckSpelling(dir, FileName, "version", "rules", "suppressions", "rebuilt")
 }
 
 // Read reads and parses the configuration file at path. name identifies the file in messages.
