@@ -16,9 +16,9 @@ import (
 // the output, which CI may publish.
 
 // quotedValuePattern matches what may be a value within a message: a quotation, or a word.
-var quotedValuePattern = text.LazyRegexp(`"[^"]*"|[^\s"(),;]+`)
+var quotedValuePattern = text.LazyRegexp(`"[^"]*"|[^\s"(),;\x60]+`)
 
-// InMessage returns message as it may be printed. A pattern with ^ or $ also matches a value in it.
+// InMessage returns message as it may be printed. An anchored pattern also matches a value in it.
 func (r Redactions) InMessage(message string) string {
 	if anchored := Redactions(lists.Filter(r, (*Redaction).isAnchored)); len(anchored) > 0 {
 		message = quotedValuePattern().ReplaceAllStringFunc(message, func(word string) string {
@@ -29,7 +29,10 @@ func (r Redactions) InMessage(message string) string {
 	return r.replace(message)
 }
 
-func (r *Redaction) isAnchored() bool { return strings.ContainsAny(r.Match, "^$") }
+// isAnchored reports whether any part of the pattern may be tied to the start or the end of a value.
+func (r *Redaction) isAnchored() bool {
+	return strings.ContainsAny(r.Match, "^$") || strings.Contains(r.Match, `\A`) || strings.Contains(r.Match, `\z`)
+}
 
 // inFinding returns a redacted copy of f with the given fingerprint.
 func (r Redactions) inFinding(f *lint.Finding, fingerprint string) *lint.Finding {
@@ -56,7 +59,7 @@ func (r Redactions) InProblem(p *analyze.Problem) *analyze.Problem {
 	p = new(*p)
 	p.Title, p.Causes = r.InMessage(p.Title), lists.Map(p.Causes, redact)
 	p.Effects = lists.Map(p.Effects, func(g analyze.Group) analyze.Group {
-		g.Findings = lists.Map(g.Findings, redact)
+		g.Title, g.Findings = r.InMessage(g.Title), lists.Map(g.Findings, redact)
 		return g
 	})
 	return p

@@ -19,7 +19,7 @@ import (
 // WithholdNames removes all names, addresses and settings from c. Its state stays the same. The
 // result must not be accepted.
 func (c *Comparison) WithholdNames() {
-	c.Difference = c.WithoutNames()
+	c.Difference, c.Forbidden = c.WithoutNames(), c.forbiddenByID
 	c.WithholdReason()
 	c.ToleratedErrors = lists.Map(c.ToleratedErrors, func(t ToleratedError) ToleratedError {
 		t.Fingerprint, t.Title = anonymous(t.Fingerprint, t.Title)
@@ -38,7 +38,7 @@ func (d *Difference) WithoutNames() *Difference {
 	}
 	kept := &statediff.Difference{
 		LogsVanished: d.LogsVanished, ReplacedNodes: d.ReplacedNodes, Rewind: d.Rewind, Events: []statediff.Event{},
-		NoLongerCaptured: []string{}, Prohibition: d.Prohibition, Repair: d.Repair, Dir: d.Dir,
+		NoLongerCaptured: []string{}, Prohibition: d.prohibitionByID, RestoreWarning: d.RestoreWarning, Dir: d.Dir,
 	}
 	if kept.OlderDocuments = d.OlderDocuments; d.IsOtherCluster() {
 		kept.IdentityWarning = "The capture is of another cluster than its golden file."
@@ -60,6 +60,7 @@ func (d *Difference) WithoutNames() *Difference {
 		kept.Findings = append(kept.Findings, c)
 	}
 	withheld := &Difference{Difference: kept, IsNewReport: d.IsNewReport, Outdated: d.Outdated, filteredOut: d.filteredOut}
+	withheld.prohibitionByID = d.prohibitionByID
 	if d.HasChanges() {
 		withheld.withheldSummary = d.Summary()
 	}

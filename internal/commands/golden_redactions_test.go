@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testcapture"
 )
 
 // The nodes of two accepted captures are named like db1.corp.example. Whatever happens next, no
@@ -18,7 +20,7 @@ func TestGolden_NeverShowsRedactedNames(t *testing.T) {
 		twoDocuments{nodesFile: strings.NewReplacer(edits...).Replace(nodes), logsFile: from[logsFile]}.writeTo(t, dir)
 	}
 	redact := func(t *testing.T, match string) {
-		content := []byte("redactions: [{match: '"+match+"', placeholder: '[host]', reason: r}]")
+		content := []byte("redactions: [{match: '" + match + "', placeholder: '[host]', reason: r}]")
 		if err := errors.Join(os.MkdirAll("goldens", 0o700), os.WriteFile("goldens/redactions.yaml", content, 0o600)); err != nil {
 			t.Fatal(err)
 		}
@@ -47,6 +49,9 @@ func TestGolden_NeverShowsRedactedNames(t *testing.T) {
 		"mistake":                    {match: correct, from: healthy, edits: badID, want: 3},
 		"mistake and error":          {match: correct, from: healthy, edits: badAddress, want: 3},
 		"mistake, no logs":           {match: correct, from: healthy, edits: badID, remove: "captures/a/" + logsFile, want: 3},
+		"anchored with \\A and \\z":  {match: `\A` + correct + `\z`, from: healthy, edits: badID, want: 3},
+		"anchored after a flag":      {match: `(?i)^DB\d\.CORP\.EXAMPLE$`, from: healthy, edits: badID, want: 3},
+		"anchored alternative":       {match: `none|(\A` + correct + `)`, from: healthy, edits: badID, want: 3},
 		"anchored pattern":           {match: "^" + correct + "$", from: healthy, edits: badID, want: 3},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,5 +81,71 @@ func TestGolden_NeverShowsRedactedNames(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A prohibition names the nodes whose disks to keep. It has their placeholders or, if names are
+// withheld, only their ids.
+func TestGolden_RedactsProhibitionAndRepair(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	const correct, typo = `db\d\.corp\.example`, `db\d\.crop\.example`
+	example, _ := filepath.Abs("../../snapshots/examples/unsafe-start.tar.gz")
+	unsafeStart := os.DirFS(filepath.Join(testcapture.Extract(t, example), "capture"))
+	states := map[string]func(*testing.T){
+		"removed node": func(t *testing.T) { removed.writeTo(t, "captures/a") },
+		"unsafe start": func(t *testing.T) {
+			if err := errors.Join(os.RemoveAll("captures/a"), os.CopyFS("captures/a", unsafeStart)); err != nil {
+				t.Fatal(err)
+			}
+		},
+	}
+	prepare := func(t *testing.T, match string) {
+		files, _ := filepath.Glob("captures/a/*/*")
+		for _, file := range append(files, "captures/a/"+nodesFile) {
+			if content, err := os.ReadFile(file); err == nil {
+				_ = os.WriteFile(file, regexp.MustCompile(`\bn(\d)\b`).ReplaceAll(content, []byte("db$1.corp.example")), 0o600)
+			}
+		}
+		content := []byte("redactions: [{match: '" + match + "', placeholder: '[host]', reason: r}]")
+		if err := errors.Join(os.MkdirAll("goldens", 0o700), os.WriteFile("goldens/redactions.yaml", content, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	commands := []string{"golden check --format json", "golden check", "golden check --format markdown",
+		"golden check --format github", "golden check --format junit", "golden accept", "golden review"}
+	for state, enter := range states {
+		for _, baseline := range []string{"missing", "different", "matching"} {
+			for _, match := range []string{correct, `\A` + correct + `\z`, typo} {
+				t.Run(state+"/"+baseline+"/"+match, func(t *testing.T) {
+					t.Chdir(t.TempDir())
+					if healthy.writeTo(t, "captures/a"); baseline == "matching" {
+						enter(t)
+					}
+					if prepare(t, correct); baseline != "missing" {
+						mustExit(t, "golden accept --allow-new-errors", 0)
+					}
+					enter(t)
+					prepare(t, match)
+					want := `"prohibition": "[^"]*any old disk of N4`
+					if state == "unsafe start" && match == typo {
+						want += `[^"]*Keep the disk of N2\.`
+					} else if state == "unsafe start" {
+						want += `[^"]*Keep the disk of \[host\] \(N2\)\.`
+					}
+					for i, command := range commands {
+						var out strings.Builder
+						Run(strings.Fields(command), Environment{
+							Stdin: strings.NewReader("s\n"), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+						})
+						if regexp.MustCompile(`db\d`).MatchString(out.String()) {
+							t.Errorf("%s prints a name:\n%s", command, &out)
+						}
+						if i == 0 && !regexp.MustCompile(want).MatchString(out.String()) {
+							t.Errorf("%s does not match %s:\n%s", command, want, &out)
+						}
+					}
+				})
+			}
+		}
 	}
 }
