@@ -184,6 +184,8 @@ func (r *Report) WorstNews() string { return r.tell(true) }
 // the run passes, it ends with the Summary.
 func (r *Report) Headline() string {
 	switch {
+	case r.WhyStopped != "":
+		return r.WhyStopped
 	case len(r.ConfigErrors) > 0:
 		return wording.JoinNonEmpty("; ", r.WorstNews(), report.ConfigMistake)
 	case len(r.Failures()) == 0:

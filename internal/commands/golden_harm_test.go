@@ -118,3 +118,38 @@ func TestCheck_MarkdownHeadlineNamesRiskOfDisabledRule(t *testing.T) {
 	addFile(t, ".restate-lint.yaml", []byte("version: 1\nrules: {nodeset-removed-node: off}\n"))
 	expectRun(t, strings.Fields("check --format markdown captures/prod"), 0, "^# restate-lint passed: data is at risk")
 }
+
+func TestGolden_LabelsHarmInEveryCommand(t *testing.T) {
+	for _, command := range []string{"check", "accept", "accept --allow-new-errors", "review"} {
+		t.Run(command, func(t *testing.T) {
+			newRepository(t).remove()
+			_, stdout, _ := runCLI(t, nil, strings.Fields("golden "+command+" captures/prod")...)
+			if title, _, _ := strings.Cut(strings.TrimSpace(stdout), "\n"); !strings.HasSuffix(title, "; DATA AT RISK") {
+				t.Errorf("the title lacks the label:\n%s", stdout)
+			}
+		})
+	}
+}
+
+func TestGoldenCheck_ListsNoCaptureAfterUnknownFlag(t *testing.T) {
+	newRepository(t)
+	addFile(t, "out.json", []byte("{}"))
+	runCLI(t, nil, strings.Fields("golden check --bogus --format json=out.json")...)
+	report := readFile(t, "out.json")
+	if gjson.Get(report, "[captures,passed]").Raw != "[[],false]" || !strings.Contains(gjson.Get(report, "headline").Str, "--bogus") {
+		t.Errorf("want no capture, a failure and its reason:\n%s", report)
+	}
+}
+
+func TestCheck_TellsReportFromMisnamedConfiguration(t *testing.T) {
+	newRepository(t)
+	for range 2 {
+		if code, _, stderr := runCLI(t, nil, strings.Fields("check -o .restate-lint.txt captures/prod")...); code != 0 {
+			t.Fatalf("check exits with %d:\n%s", code, stderr)
+		}
+	}
+	addFile(t, ".restate-lint.txt", []byte("# ours\nversion: 1\n"))
+	if code, _, stderr := runCLI(t, nil, "check", "captures/prod"); code != 2 || !strings.Contains(stderr, "must be named") {
+		t.Errorf("check exits with %d, and ignores the configuration:\n%s", code, stderr)
+	}
+}
