@@ -136,8 +136,8 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 	}
 	window, room := zstdWindow(head), min(max(budget.left().bytesLeft, 0), largeZstdWindow)
 	isSmallFrame := len(head) < maxSmallZstdSize && bytes.LastIndex(head, []byte(zstdMagic)) == 0
-	if isSmallFrame && usualZstdWindow < window && window <= maxZstdWindow && budget.chargeWindow(usualZstdWindow) {
-		r := &growingZstdReader{frame: head, declared: window}
+	if isSmallFrame && largeZstdWindow < window && window <= maxZstdWindow && budget.chargeWindow(usualZstdWindow) {
+		r := &growingZstdReader{frame: head, declared: window, budget: budget}
 		return r, r.restart(usualZstdWindow / 2)
 	}
 	if window > maxZstdWindow || !budget.chargeWindow(int64(window)) {
@@ -175,12 +175,13 @@ func zstdWindow(head []byte) uint64 {
 	return max(header.WindowSize, usualZstdWindow)
 }
 
-// A growingZstdReader decodes a small frame that declares a large window, as `zstd -19` and
-// `zstd --long` do whatever the size of the content. No match reaches back further than the output
+// A growingZstdReader decodes a small frame that declares a huge window, as `zstd --long`
+// does whatever the size of the content. No match reaches back further than the output
 // so far, so it begins with a small window, and starts over with a larger one before the output
-// fills it. Its memory thus follows the output, which the budget limits.
+// fills it. Each window is charged to the budget.
 type growingZstdReader struct {
 	io.ReadCloser
+	budget                   *extractionBudget
 	frame                    []byte
 	declared, window, output uint64 // bytes
 }
@@ -188,8 +189,12 @@ type growingZstdReader struct {
 func (r *growingZstdReader) Read(p []byte) (int, error) {
 	const maxBlockSize = 128 << 10 // the decoder is at most one block ahead
 	if r.window < r.declared && r.output+maxBlockSize >= r.window {
+		larger := min(4*r.window, maxZstdWindow)
+		if !r.budget.chargeWindow(int64(larger)) {
+			return 0, errSizeLimit
+		}
 		_ = r.Close() // cannot fail
-		if err := r.restart(min(4*r.window, maxZstdWindow)); err != nil {
+		if err := r.restart(larger); err != nil {
 			return 0, err
 		}
 	}
