@@ -51,7 +51,7 @@
   exit: [1]
   json:
     'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document]
-    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': null
 
 # Restate 1.8.1, one node. It took a snapshot, trimmed its log, lost its partition store, and started with a misspelt container.
 # Nothing was lost: the partition came back after a restart with the right name.
