@@ -49,8 +49,8 @@ const (
 	podJSON = `{"apiVersion":"v1","kind":"Pod","spec":{"containers":[{"image":"restatedev/restate:1.8.1"}]},"x":[`
 	toml    = "cluster-name = 'c'\n"
 
-	// mayPass is the command for input that check can do without, and only lists as a gap.
-	mayPass = "check --format json prod"
+	// checkForGaps is the command for input that check can do without, and only lists as a gap.
+	checkForGaps = "check --format json prod"
 
 	check, goldenCheck = "check prod", "golden check prod"
 	logsFile, manifest = "prod/bifrost_config.json", "prod/deployment.yaml"
@@ -122,16 +122,16 @@ var Inputs = []Input{
 		stored("schema_registry", "\x05"+`{"x":`+strings.Repeat("[", 100)+strings.Repeat("1,", 10_000)+"1"+strings.Repeat("]", 100)+"}")},
 	{"stored levels", "128", check, "prod/etcd.json", false,
 		stored("schema_registry", "\x05"+`{"x":`+strings.Repeat("[", 128)+strings.Repeat("]", 128)+"}")},
-	{"stored fields", "1,048,576", mayPass, "prod/etcd.json", true, stored("rule_book", "\x06"+strings.Repeat("\x04\x00", 1<<20+1))},
+	{"stored fields", "1,048,576", checkForGaps, "prod/etcd.json", true, stored("rule_book", "\x06"+strings.Repeat("\x04\x00", 1<<20+1))},
 	// field 2 has 196,611 bytes
-	{"stored rules", "65,536", mayPass, "prod/etcd.json", false,
+	{"stored rules", "65,536", checkForGaps, "prod/etcd.json", false,
 		stored("rule_book", "\x06\x09\x83\xff\x0a"+strings.Repeat("\x01a\x00", 1<<16+1))},
 	// a Zstandard frame that declares 64 MiB and a byte
 	{"schema registry", "64 MiB", check, "prod/etcd.json", false,
 		stored("schema_registry", "\x08\x28\xb5\x2f\xfd\xa0\x01\x00\x00\x04"+strings.Repeat("\x00", 65<<10))},
 	{"stored object", "256 MiB", check, "prod/meta/nodes_config", true, padded("e\xa2gversioneV1evalue\x82\xa2gversion\x01", 256*mib)},
 
-	{"subfolder", "1,000", mayPass, "prod/old/a.txt", false, siblings(1000)},
+	{"subfolder", "1,000", checkForGaps, "prod/old/a.txt", false, siblings(1000)},
 	{"linked files", "20,000", "check prod/...", "many/deeper/x", true, linked(20_000)},
 
 	{withoutTemporaryDir, "512 MiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(1, 512*mib+1, repeat(" ", 512*mib+1)))},
@@ -183,7 +183,7 @@ func (in Input) Write(t testing.TB) (dir string) {
 // CheckRefusal fails unless the exit code is that of a refusal, and the output has in.Figure.
 func (in Input) CheckRefusal(t testing.TB, exitCode int, output string) {
 	t.Helper()
-	isRefusal := exitCode == 2 || exitCode == 3 || exitCode == 0 && in.Command == mayPass
+	isRefusal := exitCode == 2 || exitCode == 3 || exitCode == 0 && in.Command == checkForGaps
 	if !isRefusal || !HasFigure(output, in.Figure) {
 		t.Errorf("%s exits with %d, want 2 or 3 and the limit %q:\n%.1500s", in.Command, exitCode, in.Figure, output)
 	}
