@@ -16,4 +16,4 @@ package rules
 //go:generate go -C .. test ./internal/commands/format -run ^(TestAnswer_MarkdownAndHTMLGoldens|TestFormats_ComprehensiveReport)$ -update
 //go:generate go -C .. test ./analyze/postmortem/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
 //go:generate go -C .. test ./analyze/gates/upgrade -run ^TestEvaluate_RealCaptures$ -update
-//go:generate go -C .. test ./analyze/gates/whatif -run ^TestRemoval_RealCaptures$ -update
+//go:generate go -C .. test ./analyze/gates/removable -run ^TestRemoval_RealCaptures$ -update

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/smallcluster"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 )
@@ -37,9 +38,9 @@ func TestNewReplicationReport_NamesDangerOfAbsentMember(t *testing.T) {
 		"member absent, node down": {nodeset: []uint32{1, 2, 7}, down: []string{"N2"}, warns: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := smallCluster()
-			m.logs[0][0].nodeset = test.nodeset
-			report := must(whatif.NewReplicationReport("", m.snapshot(t), invariant.IdleRules(), cluster.Replication{Node: 1}, test.down))
+			m := smallcluster.New()
+			m.Logs[0][0].Nodeset = test.nodeset
+			report := must(whatif.NewReplicationReport("", m.Capture(t), invariant.IdleRules(), cluster.Replication{Node: 1}, test.down))
 			text := page.Options{}.Render(whatif.PrintableReplication(report))
 			if got := strings.Contains(text, "config set"); got != test.offers {
 				t.Errorf("the report offers the command: %t, want %t:\n%s", got, test.offers, text)

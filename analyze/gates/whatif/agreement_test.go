@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
@@ -14,10 +16,12 @@ import (
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -35,8 +39,8 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})
-			var removals []whatif.NodeRemoval // none without the stored nodes configuration
-			if answer, err := whatif.NewRemovalReport("", s, rules.All(), nil); err == nil {
+			var removals []removable.NodeRemoval // none without the stored nodes configuration
+			if answer, err := removable.NewRemovalReport("", s, rules.All(), nil); err == nil {
 				removals = answer.Nodes
 			}
 			checkRemovalsAgree(t, s, result.Health, removals)
@@ -49,13 +53,13 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 
 // checkRemovalsAgree fails if removing a node is reported as safe although its loss causes an
 // outage.
-func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status, removals []whatif.NodeRemoval) {
+func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status, removals []removable.NodeRemoval) {
 	t.Helper()
 	for _, node := range removals {
-		if slices.Contains(remedies.UnneededNodes(status), node.Node) && node.Verdict != whatif.RemovalSafe {
+		if slices.Contains(remedies.UnneededNodes(status), node.Node) && node.Verdict != removable.RemovalSafe {
 			t.Errorf("the plan lists %s as unneeded, but its removal is %s, want safe", node.Node, node.Verdict)
 		}
-		if node.Verdict != whatif.RemovalSafe {
+		if node.Verdict != removable.RemovalSafe {
 			continue
 		}
 		without := health.Assess(s, node.Node)
@@ -75,7 +79,7 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 
 // checkStepsAgree fails if a finding or a removal plan calls a possibly running node dead, starts
 // or kills such a node, or restarts nodes during a suspected network partition.
-func checkStepsAgree(t *testing.T, result *diagnosis.Result, removals []whatif.NodeRemoval) {
+func checkStepsAgree(t *testing.T, result *diagnosis.Result, removals []removable.NodeRemoval) {
 	t.Helper()
 	status := result.Health
 	repairs := planner.Steps(status)
@@ -99,11 +103,11 @@ func checkStepsAgree(t *testing.T, result *diagnosis.Result, removals []whatif.N
 	}
 	for _, row := range removals {
 		node := removalOf(t, result.Capture, row.Node)
-		if !slices.EqualFunc(row.Blockers, node.Blockers, func(a, b whatif.Blocker) bool { return a.Message == b.Message }) {
+		if !slices.EqualFunc(row.Blockers, node.Blockers, func(a, b removable.Blocker) bool { return a.Message == b.Message }) {
 			t.Errorf("%v has the blockers %v in the table, but %v on its own", row.Node, row.Blockers, node.Blockers)
 		}
 		plans = append(plans, node.Steps)
-		if node.Verdict != whatif.RemovalSafe &&
+		if node.Verdict != removable.RemovalSafe &&
 			slices.ContainsFunc(node.Steps, func(step actions.Step) bool { return step.Action == actions.RemoveNodes }) {
 			t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 		}
@@ -228,5 +232,110 @@ func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	}
 	if got, want := whatif.PrintableSurvey(v).Summary(), "Losing 1 node"; !strings.HasPrefix(got, want) {
 		t.Errorf("Summary() = %q, want it to begin with %q", got, want)
+	}
+}
+
+// A node is critical for writes after a removal exactly if no nodeset can be selected without both
+// nodes.
+func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
+	t.Parallel()
+	warned, spared := 0, 0
+	property.Check(t, func(t *rapid.T) {
+		m := drawCluster(t)
+		m.LogReplication = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
+			"{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
+		for i, node := range m.Nodes {
+			if !slices.Contains(node.Roles, "metadata-server") { // the state member would leave the quorum unknown
+				m.Nodes[i].Metadata = "standby"
+			}
+		}
+		s := m.Capture(t)
+		replication := s.Logs.DefaultProvider.Replication
+		removedTogether := make(map[[2]string]bool)
+		chosen := func(words ...string) whatif.NodeSelection {
+			answer, err := whatif.NewReplicationReport("", s, invariant.IdleRules(), replication, words)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return answer.Logs
+		}
+		for i, leaves := range m.Nodes {
+			if leaves.Removed {
+				continue
+			}
+			name := cluster.NodeID(leaves.ID).String()
+			answer, err := removable.NewRemovalReport("", s, invariant.IdleRules(), []string{name})
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := answer.Nodes[0].RemainingRisk
+			if got == nil {
+				if leaves.Storage == "read-write" {
+					t.Errorf("RemainingRisk of %s = nil, want one for a read-write node", name)
+				}
+				if len(leaves.Roles) > 1 {
+					t.Errorf("RemainingRisk of %s = nil, want one for the roles %v", name, leaves.Roles)
+				}
+				continue
+			}
+			left := chosen(name)
+			if (got.CriticalForWrites != nil) != left.Possible {
+				t.Errorf("without %s, CriticalForWrites = %#v, want non-nil: %t",
+					name, got.CriticalForWrites, left.Possible)
+			}
+			for _, other := range m.Nodes {
+				word := cluster.NodeID(other.ID).String()
+				if other.Removed || other.ID == leaves.ID {
+					continue
+				}
+				both := chosen(name, word)
+				if left.Possible && slices.Contains(got.CriticalForWrites, cluster.NodeID(other.ID)) == both.Possible {
+					t.Errorf("without %s, CriticalForWrites = %v, want %s among them: %t",
+						name, got.CriticalForWrites, word, !both.Possible)
+				}
+				pair := [2]string{min(name, word), max(name, word)}
+				if removedTogether[pair] {
+					continue
+				}
+				removedTogether[pair] = true
+				together, err := removable.NewRemovalReport("", s, invariant.IdleRules(), []string{name, word})
+				if err != nil {
+					t.Fatal(err)
+				}
+				holds := leaves.Storage == "read-write" || other.Storage == "read-write" ||
+					slices.Contains(leaves.Roles, "log-server") || slices.Contains(other.Roles, "log-server")
+				short := slices.ContainsFunc(together.JointRemoval.Blockers, func(b removable.Blocker) bool {
+					return b.Kind == removable.BlockedByLogCapacity
+				})
+				if want := holds && !both.Possible; short != want {
+					t.Errorf("log capacity blocks the removal of %s and %s: %t, want %t", name, word, short, want)
+				}
+			}
+			members, votes := 0, 0
+			for k, other := range m.Nodes {
+				if k == i || other.Removed || other.Metadata != "member" {
+					continue
+				}
+				members++
+				if slices.Contains(other.Roles, "metadata-server") && other.Storage != "data-loss" {
+					votes++
+				}
+			}
+			if fragile := votes == members/2+1; (len(got.CriticalForMetadata) > 0) != fragile {
+				t.Errorf("without %s, %d of %d members vote: CriticalForMetadata = %v, want some nodes: %t",
+					name, votes, members, got.CriticalForMetadata, fragile)
+			}
+			if got.Warning == "" {
+				spared++
+			} else {
+				warned++
+			}
+		}
+	})
+	if warned == 0 {
+		t.Error("no generated removal has a warning, want some")
+	}
+	if spared == 0 {
+		t.Error("every generated removal has a warning, want some without")
 	}
 }

@@ -4,10 +4,16 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/cluster"
 )
+
+func drained(ids ...int) given.Fact {
+	return given.All(given.Storage("read-only", ids...), given.Worker("draining", ids...),
+		given.Metadata("standby", ids...))
+}
 
 // N5 is drained, so with live state every question has the answer yes.
 func TestGates_LiveState_Decisions(t *testing.T) {
@@ -38,7 +44,11 @@ func TestGates_LiveState_Decisions(t *testing.T) {
 			if got := change.Decide(); got != row.want {
 				t.Errorf("the answer on the replication is %s (%s), want %s", got, change.Obstacle, row.want)
 			}
-			if got, reason := reportOnRemoving(t, row.fact, "N5").Decide(); got != row.want {
+			removal, err := removable.NewRemovalReport("", capture, invariant.IdleRules(), []string{"N5"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, reason := removal.Decide(); got != row.want {
 				t.Errorf("the answer on a removal is %s (%s), want %s", got, reason, row.want)
 			}
 		})

@@ -22,7 +22,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/gates/whatif"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
@@ -145,11 +145,11 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	whole := answersFor(capture.load(t))
 	damaged := capture.withEachLoss(t, whole.status)["restatectl sql --json SELECT * FROM partition_state timed out"]
-	if got := removalOf(t, whole.capture, 2).Verdict; got != whatif.RemovalSafe {
-		t.Errorf("with the whole capture, removing N2 is %s, want %s", got, whatif.RemovalSafe)
+	if got := removalOf(t, whole.capture, 2).Verdict; got != removable.RemovalSafe {
+		t.Errorf("with the whole capture, removing N2 is %s, want %s", got, removable.RemovalSafe)
 	}
-	if got := removalOf(t, damaged.load(t), 2).Verdict; got != whatif.RemovalUndecided {
-		t.Errorf("after a query timed out, removing N2 is %s, want %s", got, whatif.RemovalUndecided)
+	if got := removalOf(t, damaged.load(t), 2).Verdict; got != removable.RemovalUndecided {
+		t.Errorf("after a query timed out, removing N2 is %s, want %s", got, removable.RemovalUndecided)
 	}
 }
 
@@ -157,8 +157,8 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 func TestStoreDefect_LeavesRemovalUnknown(t *testing.T) {
 	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	capture.files["metadata/partition_table.json"] = &fstest.MapFile{Data: []byte("null\n")}
-	if got := removalOf(t, capture.load(t), 2).Verdict; got != whatif.RemovalUndecided {
-		t.Errorf("removing N2 is %s, want %s", got, whatif.RemovalUndecided)
+	if got := removalOf(t, capture.load(t), 2).Verdict; got != removable.RemovalUndecided {
+		t.Errorf("removing N2 is %s, want %s", got, removable.RemovalUndecided)
 	}
 }
 
@@ -191,13 +191,13 @@ type answers struct {
 	capture   *evidence.Capture
 	status    *health.Status
 	restart   map[cluster.NodeID]health.Answer
-	removable map[cluster.NodeID]whatif.RemovalVerdict
+	removable map[cluster.NodeID]removable.RemovalVerdict
 }
 
 func answersFor(s *evidence.Capture) answers {
 	a := answers{
 		capture: s, status: health.Assess(s),
-		restart: make(map[cluster.NodeID]health.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
+		restart: make(map[cluster.NodeID]health.Answer), removable: make(map[cluster.NodeID]removable.RemovalVerdict),
 	}
 	context := health.StopContext{IsUnchecked: analyze.WhyUnchecked(s.Snapshot) != nil}
 	for _, node := range a.status.Evidence().NodeStates {
@@ -205,7 +205,7 @@ func answersFor(s *evidence.Capture) answers {
 		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
 			continue // the metadata alone blocks the removal
 		}
-		if report, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{node.ID.String()}); err == nil {
+		if report, err := removable.NewRemovalReport("", s, invariant.IdleRules(), []string{node.ID.String()}); err == nil {
 			a.removable[node.ID] = report.Nodes[0].Verdict
 		}
 	}
@@ -250,7 +250,7 @@ func (whole answers) reversalsIn(got answers) (reversals []string) {
 	}
 	for id, was := range whole.removable {
 		is := got.removable[id]
-		report(is != "" && is != whatif.RemovalUndecided && was != whatif.RemovalUndecided && is != was,
+		report(is != "" && is != removable.RemovalUndecided && was != removable.RemovalUndecided && is != was,
 			"removing %v: %s became %s", id, was, is)
 	}
 	return reversals

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/internal/testing/smallcluster"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -35,19 +36,19 @@ func TestAssess_JudgesNextNodeset(t *testing.T) {
 			zones: "abcaa", replication: cluster.Replication{Zone: 2}, readOnly: ids{2}, down: ids{3}, want: health.Unavailable},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := &syntheticCluster{logReplication: c.replication.String(), partitionReplication: "{node: 2}"}
+			m := &smallcluster.Cluster{LogReplication: c.replication.String(), PartitionReplication: "{node: 2}"}
 			for i, zone := range c.zones {
-				node := syntheticNode{
-					id: uint32(i + 1), storage: "read-write", worker: "active", metadata: "member", location: "eu." + string(zone),
-					roles: []string{"worker", "log-server", "metadata-server", "admin"},
+				node := smallcluster.Node{
+					ID: uint32(i + 1), Storage: "read-write", Worker: "active", Metadata: "member", Location: "eu." + string(zone),
+					Roles: []string{"worker", "log-server", "metadata-server", "admin"},
 				}
-				if slices.Contains(c.readOnly, cluster.NodeID(node.id)) {
-					node.storage = "read-only"
+				if slices.Contains(c.readOnly, cluster.NodeID(node.ID)) {
+					node.Storage = "read-only"
 				}
-				m.nodes = append(m.nodes, node)
+				m.Nodes = append(m.Nodes, node)
 			}
-			m.logs, m.replicas = [][]syntheticSegment{{{c.replication, []uint32{1, 2, 3}}}}, [][]uint32{{1, 2}}
-			if got := health.Assess(m.snapshot(t), c.down...).Logs.State(0); got != c.want {
+			m.Logs, m.Replicas = [][]smallcluster.Segment{{{Replication: c.replication, Nodeset: []uint32{1, 2, 3}}}}, [][]uint32{{1, 2}}
+			if got := health.Assess(m.Capture(t), c.down...).Logs.State(0); got != c.want {
 				t.Errorf("the log is %s, want %s", got, c.want)
 			}
 		})

@@ -7,40 +7,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
-
-func TestNewScaleDownReport_NoNodeIsDropped(t *testing.T) {
-	probe := lint.Finding{Actions: actions.List{actions.ProbeNodes.For(message.Nodes(1))}}
-	for name, row := range map[string]struct {
-		run  func(*lint.Pass)
-		want health.Answer
-	}{
-		"healthy":        {func(*lint.Pass) {}, health.Yes},
-		"a precaution":   {func(p *lint.Pass) { p.Report(probe) }, health.No},
-		"a rule crashes": {func(*lint.Pass) { panic("bug") }, health.Undecided},
-	} {
-		t.Run(name, func(t *testing.T) {
-			capture := given.Cluster(t)
-			report, err := NewScaleDownReport("", capture, capture, []*lint.Rule{{ID: "test", Severity: lint.Warning, Run: row.run}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			report.Manifest = &ManifestMatch{Started: []cluster.NodeID{1, 2, 3, 4, 5}}
-			if got, reason := report.Decide(); got != row.want {
-				t.Errorf("Decide() = %s, %q, want %s", got, reason, row.want)
-			}
-		})
-	}
-}
 
 // N1 to N3 are the voters, and the newest view shows N2 as dead. If N1 fails too, the metadata store
 // has a quorum only if N2 is back, so the survey must not count on N2.

@@ -14,23 +14,14 @@ import (
 
 func TestJSON_MatchesSchema(t *testing.T) {
 	whatIf := testoutput.LoadSchema(t, "whatif.schema.json")
-	removable := testoutput.LoadSchema(t, "removable.schema.json")
 	survey := testoutput.LoadSchema(t, "survey.schema.json")
 	replication := testoutput.LoadSchema(t, "replication.schema.json")
 
-	checkGates := func(t *testing.T, capture *evidence.Capture) {
-		nodes := []string{"N1"}
-		testoutput.AssertValidAnswer(t, whatIf, whatif.Printable(must(whatif.NewWhatIf("1", capture, rules.All(), nodes))))
-		if capture.Nodes.Get(2) != nil {
-			nodes = append(nodes, "N2")
-		}
-		for _, selected := range [][]string{nil, nodes} {
-			report := must(whatif.NewRemovalReport("1", capture, rules.All(), selected))
-			testoutput.AssertValidAnswer(t, removable, whatif.PrintableRemoval(report, selected == nil))
-		}
+	checkStop := func(t *testing.T, capture *evidence.Capture) {
+		testoutput.AssertValidAnswer(t, whatIf, whatif.Printable(must(whatif.NewWhatIf("1", capture, rules.All(), []string{"N1"}))))
 	}
 	checkAll := func(t *testing.T, capture *evidence.Capture) {
-		checkGates(t, capture)
+		checkStop(t, capture)
 		failures := must(whatif.NewFailureSurvey("1", capture, rules.All(), nil))
 		testoutput.AssertValidAnswer(t, survey, whatif.PrintableSurvey(failures))
 		change := must(whatif.NewReplicationReport("1", capture, invariant.IdleRules(), cluster.Replication{Node: 2, Zone: 2}, []string{"N1"}))
@@ -41,7 +32,7 @@ func TestJSON_MatchesSchema(t *testing.T) {
 		checkAll(t, capture)
 	}
 	for _, capture := range testcapture.Sparse(`{"Witness":{}}`) {
-		checkGates(t, capture) // the other answers refuse an unreadable node
+		checkStop(t, capture) // the other answers refuse an unreadable node
 	}
 }
 

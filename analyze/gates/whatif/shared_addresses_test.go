@@ -6,7 +6,6 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -36,27 +35,6 @@ func TestWhatIf_SharedAddress_Decisions(t *testing.T) {
 			}
 			if got.Answer != row.want {
 				t.Errorf("the answer is %s (%s), want %s", got.Answer, got.Obstacle, row.want)
-			}
-		})
-	}
-}
-
-func TestRemoval_SharedAddress_Decisions(t *testing.T) {
-	for name, row := range map[string]struct {
-		fact given.Fact
-		want health.Answer
-	}{
-		"no address is shared":      {nil, health.Yes},
-		"N5 has the address of N4":  {given.SameAddress(4, 5), health.Yes},
-		"two other nodes share one": {given.SameAddress(3, 4), health.Undecided},
-		"N4 has the same address, and the only other ingress": {
-			given.All(given.SameAddress(4, 5), given.LacksRole(cluster.RoleHTTPIngress, 1, 2, 3)), health.Undecided,
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			report := reportOnRemoving(t, given.All(given.OnlyMetadata, given.AssumedHealthy, row.fact), "N5")
-			if got, reason := report.Decide(); got != row.want {
-				t.Errorf("Decide() = %s (%s), want %s; undecided: %v", got, reason, row.want, report.Undecided)
 			}
 		})
 	}

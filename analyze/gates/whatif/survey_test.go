@@ -14,11 +14,13 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/smallcluster"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -47,9 +49,9 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
 		if rapid.Bool().Draw(t, "healthy") {
-			m.makeHealthy()
+			makeHealthy(m)
 		}
-		s := m.snapshotWithLiveness(t)
+		s := snapshotWithLiveness(t, m)
 		now := invariant.Check(t, s, nil, analyze.Options{}).Health
 		if now.Service == health.Outage {
 			outages++
@@ -107,11 +109,11 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				continue
 			}
 			survives = survives && w.After.Service != health.Outage
-			r, err := whatif.NewRemovalReport("", s, rules.All(), nodeSelectors(loss.Nodes))
+			r, err := removable.NewRemovalReport("", s, rules.All(), nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := r.Nodes[0]; w.After.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
+			if got := r.Nodes[0]; w.After.Service == health.Outage && got.Verdict != removable.RemovalBlocked {
 				t.Errorf("removing %s is %s, want blocked, because without it: %s",
 					got.Node, got.Verdict, facts.ConditionTexts(w.After))
 			}
@@ -133,19 +135,19 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 // selects them although they store nothing. While N4 leads, it comes first, and the nodeset is N4, N1
 // and N3. Under another leader it may include N2, and leadership can move without any failure.
 func TestWhatIf_NextNodesetIsUnknownIfItDependsOnLeader(t *testing.T) {
-	m := &syntheticCluster{
-		nodes:    []syntheticNode{{id: 1}, {id: 2}, {id: 3}, {id: 4}, {id: 5}},
-		logs:     [][]syntheticSegment{{{nodeset: []uint32{1, 3, 5}}}},
-		replicas: [][]uint32{{4}}, logReplication: "{node: 2}", partitionReplication: "{node: 1}",
+	m := &smallcluster.Cluster{
+		Nodes:    []smallcluster.Node{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}, {ID: 5}},
+		Logs:     [][]smallcluster.Segment{{{Nodeset: []uint32{1, 3, 5}}}},
+		Replicas: [][]uint32{{4}}, LogReplication: "{node: 2}", PartitionReplication: "{node: 1}",
 	}
-	m.makeHealthy()
-	for _, n := range []*syntheticNode{&m.nodes[2], &m.nodes[3]} {
-		n.roles = []string{"worker", "metadata-server"}
+	makeHealthy(m)
+	for _, n := range []*smallcluster.Node{&m.Nodes[2], &m.Nodes[3]} {
+		n.Roles = []string{"worker", "metadata-server"}
 	}
-	m.nodes[4].storage = "provisioning"
+	m.Nodes[4].Storage = "provisioning"
 	for node, want := range map[cluster.NodeID]health.State{2: health.Unavailable, 4: health.Unknown} {
 		t.Run("without "+node.String(), func(t *testing.T) {
-			w := whatIf(t, m.snapshot(t), node)
+			w := whatIf(t, m.Capture(t), node)
 			if got := w.Before.Logs.State(0); got != health.Unknown {
 				t.Errorf("before the failure, the log is %s, want unknown", got)
 			}
@@ -183,16 +185,16 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 		}
 	})
 	t.Run("removal", func(t *testing.T) {
-		removable, err := whatif.NewRemovalReport("", s, rules.All(), nil)
+		report, err := removable.NewRemovalReport("", s, rules.All(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(removable.Nodes) != made.Nodes {
-			t.Errorf("the report has %d nodes, want %d", len(removable.Nodes), made.Nodes)
+		if len(report.Nodes) != made.Nodes {
+			t.Errorf("the report has %d nodes, want %d", len(report.Nodes), made.Nodes)
 		}
 		isCapacity := func(u analyze.UndecidedPart) bool { return u.Part == "capacity" }
-		if !slices.ContainsFunc(removable.Undecided, isCapacity) {
-			t.Errorf("Undecided = %+v, want capacity among them", removable.Undecided)
+		if !slices.ContainsFunc(report.Undecided, isCapacity) {
+			t.Errorf("Undecided = %+v, want capacity among them", report.Undecided)
 		}
 	})
 }

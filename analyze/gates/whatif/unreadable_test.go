@@ -7,8 +7,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/smallcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -16,10 +18,10 @@ import (
 )
 
 func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
-	m := smallCluster()
-	m.nodes[2].unreadable = true
-	m.logs = append(m.logs, []syntheticSegment{{cluster.Replication{Node: 1}, []uint32{1}}})
-	s := m.snapshot(t)
+	m := smallcluster.New()
+	m.Nodes[2].Unreadable = true
+	m.Logs = append(m.Logs, []smallcluster.Segment{{Replication: cluster.Replication{Node: 1}, Nodeset: []uint32{1}}})
+	s := m.Capture(t)
 	t.Run("failure of a node", func(t *testing.T) {
 		w, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"})
 		if err != nil {
@@ -54,28 +56,28 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 		})
 	}
 	t.Run("removal", func(t *testing.T) {
-		r, err := whatif.NewRemovalReport("", s, rules.All(), nil)
+		r, err := removable.NewRemovalReport("", s, rules.All(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, node := range r.Nodes {
-			if node.Verdict == whatif.RemovalSafe {
+			if node.Verdict == removable.RemovalSafe {
 				t.Errorf("removing %v is safe, want any other verdict", node.Node)
 			}
 			for _, b := range node.Blockers {
 				switch b.Kind {
-				case whatif.BlockedByLastOfRole, whatif.BlockedByLogCapacity, whatif.BlockedByPartitionCapacity:
+				case removable.BlockedByLastOfRole, removable.BlockedByLogCapacity, removable.BlockedByPartitionCapacity:
 					t.Errorf("%s has the blocker %q, want none that depends on the entry of N3", node.Node, b.Message)
 				}
 			}
 		}
-		i := slices.IndexFunc(r.Nodes, func(node whatif.NodeRemoval) bool { return node.Node == 3 })
+		i := slices.IndexFunc(r.Nodes, func(node removable.NodeRemoval) bool { return node.Node == 3 })
 		if i < 0 {
 			t.Fatal("the report lacks N3")
 		}
 		n3 := r.Nodes[i]
-		if n3.Verdict != whatif.RemovalUndecided {
-			t.Errorf("removing N3 is %s, want %s", n3.Verdict, whatif.RemovalUndecided)
+		if n3.Verdict != removable.RemovalUndecided {
+			t.Errorf("removing N3 is %s, want %s", n3.Verdict, removable.RemovalUndecided)
 		}
 		if got := n3.Restatectl.Accepts; got != nil {
 			t.Errorf("restatectl accepts N3: %t, want unknown", *got)
@@ -90,7 +92,7 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 // list is harmless.
 func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 	cutOff := func(bytes int) *evidence.Capture {
-		files := smallCluster().files()
+		files := smallcluster.New().Files()
 		files["nodes_config.json"].Data = files["nodes_config.json"].Data[:len(files["nodes_config.json"].Data)-bytes]
 		s, _ := load.ReadFS("cut off", files, "nodes_config.json", "bifrost_config.json")
 		return s
@@ -112,7 +114,7 @@ func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 		if _, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"}); !errors.Is(err, diagnosis.ErrNoNodes) {
 			t.Errorf("NewWhatIf(N1) error = %v, want ErrNoNodes", err)
 		}
-		if _, err := whatif.NewRemovalReport("", s, rules.All(), nil); !errors.Is(err, diagnosis.ErrNoNodes) {
+		if _, err := removable.NewRemovalReport("", s, rules.All(), nil); !errors.Is(err, diagnosis.ErrNoNodes) {
 			t.Errorf("NewRemovalReport() error = %v, want ErrNoNodes", err)
 		}
 	})

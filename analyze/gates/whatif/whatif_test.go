@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/smallcluster"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -23,24 +24,6 @@ import (
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
-
-// smallCluster returns a cluster of three nodes in two zones, with one log and one partition.
-func smallCluster() *syntheticCluster {
-	m := &syntheticCluster{logReplication: "{node: 2}", partitionReplication: "{node: 2}"}
-	for id, location := range []string{"eu.a", "eu.a", "eu.b"} {
-		m.nodes = append(m.nodes, syntheticNode{
-			id:       uint32(id + 1),
-			storage:  "read-write",
-			worker:   "active",
-			metadata: "member",
-			location: location,
-			roles:    []string{"worker", "log-server", "metadata-server"},
-		})
-	}
-	m.logs = [][]syntheticSegment{{{cluster.Replication{Node: 2}, []uint32{1, 2, 3, 7}}}}
-	m.replicas = [][]uint32{{1, 2}}
-	return m
-}
 
 func TestWhatIf_ResolvesSelectors(t *testing.T) {
 	for _, example := range []struct {
@@ -63,7 +46,7 @@ func TestWhatIf_ResolvesSelectors(t *testing.T) {
 				`known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
 	} {
 		t.Run(example.name, func(t *testing.T) {
-			w, err := whatif.NewWhatIf("", smallCluster().snapshot(t), rules.All(), strings.Fields(example.words))
+			w, err := whatif.NewWhatIf("", smallcluster.New().Capture(t), rules.All(), strings.Fields(example.words))
 			got := ""
 			if err != nil {
 				got = "error: " + err.Error()
@@ -89,7 +72,7 @@ func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 		"no partition table": {without: "partition_table.json", wantUndecided: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			files := smallCluster().files()
+			files := smallcluster.New().Files()
 			delete(files, test.without)
 			w, err := whatif.NewWhatIf("", readFiles(t, files), rules.All(), []string{"N1"})
 			if !errors.Is(err, test.wantErr) {
@@ -108,11 +91,11 @@ func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 // Read-only log servers accept writes since Restate 1.4.3.
 func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 	for release, want := range map[string]bool{"1.7.12": true, "1.4.3": true, "1.4.2": false} {
-		m := smallCluster()
-		m.logs[0][0].nodeset = []uint32{1, 2}
-		m.nodes[1].storage = "read-only"
-		m.nodes[2].storage = "read-only" // otherwise the log would move to N3
-		files := m.files()
+		m := smallcluster.New()
+		m.Logs[0][0].Nodeset = []uint32{1, 2}
+		m.Nodes[1].Storage = "read-only"
+		m.Nodes[2].Storage = "read-only" // otherwise the log would move to N3
+		files := m.Files()
 		config := strings.ReplaceAll(string(files["nodes_config.json"].Data), "1.7.12", release)
 		files["nodes_config.json"].Data = []byte(config)
 		s, err := load.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json")
@@ -131,11 +114,11 @@ func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 
 // If leadership is frozen, only the last leader can lead the partition.
 func TestWhatIf_FrozenPartitionNeedsLastLeader(t *testing.T) {
-	m := smallCluster()
-	m.logs[0][0].nodeset = []uint32{1, 2, 3}
-	m.frozenPartitions = []int{0} // the last leader is the first replica, N1
+	m := smallcluster.New()
+	m.Logs[0][0].Nodeset = []uint32{1, 2, 3}
+	m.FrozenPartitions = []int{0} // the last leader is the first replica, N1
 	for word, want := range map[string]bool{"N1": false, "N2": true} {
-		w, err := whatif.NewWhatIf("", m.snapshot(t), rules.All(), []string{word})
+		w, err := whatif.NewWhatIf("", m.Capture(t), rules.All(), []string{word})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -171,7 +154,7 @@ func TestReplication_SmallCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			down := strings.Fields(example.without)
-			answer, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), invariant.IdleRules(), replication, down)
+			answer, err := whatif.NewReplicationReport("", smallcluster.New().Capture(t), invariant.IdleRules(), replication, down)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -202,12 +185,12 @@ func TestReplication_SmallCluster(t *testing.T) {
 // nodeset checker.
 func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
-		m := smallCluster()
-		m.nodes = nil
+		m := smallcluster.New()
+		m.Nodes = nil
 		for id := range uint32(rapid.IntRange(1, 8).Draw(t, "nodes")) {
-			m.nodes = append(m.nodes, syntheticNode{
-				id: id + 1, storage: "read-write", worker: "active", roles: []string{"worker", "log-server"},
-				location: rapid.SampledFrom([]string{"r.a", "r.b", "s.a", "s.c"}).Draw(t, "location"),
+			m.Nodes = append(m.Nodes, smallcluster.Node{
+				ID: id + 1, Storage: "read-write", Worker: "active", Roles: []string{"worker", "log-server"},
+				Location: rapid.SampledFrom([]string{"r.a", "r.b", "s.a", "s.c"}).Draw(t, "location"),
 			})
 		}
 		r := cluster.Replication{Node: uint8(rapid.IntRange(1, 4).Draw(t, "copies"))}
@@ -217,7 +200,7 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 		if rapid.Bool().Draw(t, "regions") {
 			r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 		}
-		s := m.snapshot(t)
+		s := m.Capture(t)
 		answer, err := whatif.NewReplicationReport("", s, invariant.IdleRules(), r, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -302,14 +285,14 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 func TestReplication_LimitsZoneFailuresTriedAboveTwelveZones(t *testing.T) {
 	for zones, want := range map[int]int{12: 4, 13: 3} {
 		t.Run(fmt.Sprintf("%d zones", zones), func(t *testing.T) {
-			m := smallCluster()
-			template := m.nodes[0]
-			m.nodes = nil
+			m := smallcluster.New()
+			template := m.Nodes[0]
+			m.Nodes = nil
 			for i := range zones {
-				template.id, template.location = uint32(i+1), "eu."+string(rune('a'+i))
-				m.nodes = append(m.nodes, template)
+				template.ID, template.Location = uint32(i+1), "eu."+string(rune('a'+i))
+				m.Nodes = append(m.Nodes, template)
 			}
-			report, err := whatif.NewReplicationReport("", m.snapshot(t), invariant.IdleRules(), cluster.Replication{Zone: 5}, nil)
+			report, err := whatif.NewReplicationReport("", m.Capture(t), invariant.IdleRules(), cluster.Replication{Zone: 5}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -320,5 +303,12 @@ func TestReplication_LimitsZoneFailuresTriedAboveTwelveZones(t *testing.T) {
 				t.Errorf("the nodeset can be sealed without %d zones, want %d", got, want)
 			}
 		})
+	}
+}
+
+func TestNewReplicationReport_RejectsUnknownNode(t *testing.T) {
+	_, err := whatif.NewReplicationReport("", smallcluster.New().Capture(t), invariant.IdleRules(), cluster.Replication{Node: 2}, []string{"N99"})
+	if err == nil {
+		t.Error("NewReplicationReport(N99) succeeded, want an error")
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/lint"
@@ -59,16 +60,16 @@ func answerCases() []answerCase {
 	check := func(s *evidence.Capture) *diagnosis.Result {
 		return diagnosis.Check(s, fixedRuleSet(), analyze.Options{})
 	}
-	removable := func(brief bool) func(*whatif.RemovalReport) page.Answer {
-		return func(r *whatif.RemovalReport) page.Answer { return whatif.PrintableRemoval(r, brief) }
+	printRemoval := func(brief bool) func(*removable.RemovalReport) page.Answer {
+		return func(r *removable.RemovalReport) page.Answer { return removable.Printable(r, brief) }
 	}
 	logs, _, _ := load.Loader{}.Collect(testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),
 		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, invariant.IdleRules(), cluster.Replication{Node: 3}, nil)), whatif.PrintableReplication),
-		newAnswerCase("removable", must(whatif.NewRemovalReport("1", after, rules.All(), []string{"N3", "N4"})), removable(false)),
-		newAnswerCase("removable-all", must(whatif.NewRemovalReport("1", after, rules.All(), nil)), removable(true)),
+		newAnswerCase("removable", must(removable.NewRemovalReport("1", after, rules.All(), []string{"N3", "N4"})), printRemoval(false)),
+		newAnswerCase("removable-all", must(removable.NewRemovalReport("1", after, rules.All(), nil)), printRemoval(true)),
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
 			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), upgrade.Printable),
 		newAnswerCase("diff", capturediff.NewDiff("1", check(before),

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/message"
@@ -89,11 +90,11 @@ func checkAssessmentAgrees(t *testing.T, r *diagnosis.Result, w *whatif.WhatIf, 
 // checkRemovalAgrees compares a failure of the survey with the blockers of the node's removal.
 func checkRemovalAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCase) {
 	id := failure.Nodes[0]
-	removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()})
+	removal, err := removable.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()})
 	if err != nil || removal.Nodes[0].Class != cluster.Registered {
 		return
 	}
-	isOutage := func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByOutage }
+	isOutage := func(b removable.Blocker) bool { return b.Kind == removable.BlockedByOutage }
 	if got, want := slices.ContainsFunc(removal.Nodes[0].Blockers, isOutage), failure.Loss.IsCertain(); got != want {
 		t.Errorf("an outage blocks the removal of %v: %t, want %t as in the survey", id, got, want)
 	}

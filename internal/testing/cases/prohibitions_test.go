@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/lists"
@@ -66,8 +67,8 @@ func checkOtherGatesRefuse(t *testing.T, r *checkedCapture, id cluster.NodeID) {
 			t.Errorf("the survey has the prohibition %q, want %q", got, want)
 		}
 	}
-	if removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil {
-		if got := removal.Nodes[0].Verdict; got == whatif.RemovalSafe {
+	if removal, err := removable.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil {
+		if got := removal.Nodes[0].Verdict; got == removable.RemovalSafe {
 			t.Errorf("the removal of %v is %s, want a refusal", id, got)
 		}
 		if got, want := removal.Current.Label, r.Verdict.Label; got != want {

@@ -9,7 +9,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/gates/whatif"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"
@@ -29,7 +29,7 @@ func stepsOfCheckAndRemovals(r *checkedCapture) []actions.Step {
 		return steps
 	}
 	for _, id := range diagnosis.ConfiguredNodes(r.Capture) {
-		if removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil {
+		if removal, err := removable.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil {
 			steps = append(steps, removal.Nodes[0].Steps...)
 		}
 	}

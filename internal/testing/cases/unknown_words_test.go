@@ -14,8 +14,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/gates/upgrade"
-	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/lists"
 	_ "restate-lint/internal/testing/lazygc"
@@ -111,13 +111,13 @@ func goodAnswers(t *testing.T, files fstest.MapFS) map[string]bool {
 		"any node may fail":        result.Health.FaultTolerance == health.ToleratesAnyNode,
 		"a rule crashes":           result.Outcome.Cause == outcome.Crashed,
 	}
-	removals, err := whatif.NewRemovalReport("", capture, rules.All(), nil)
+	removals, err := removable.NewRemovalReport("", capture, rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, removal := range removals.Nodes {
 		id := removal.Node
-		answers[id.String()+" is removable"] = removal.Verdict == whatif.RemovalSafe
+		answers[id.String()+" is removable"] = removal.Verdict == removable.RemovalSafe
 		answers[id.String()+" may stop"] = result.MayStop(new(sim.Budget), id).Answer == health.Yes
 	}
 	gate, err := upgrade.Evaluate("", capture, rules.All(), upgrade.Request{To: cluster.NewestKnownRelease()})

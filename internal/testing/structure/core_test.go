@@ -107,7 +107,7 @@ func TestRules_DoNotImportThePlanner(t *testing.T) {
 // No suppression may open a gate, or hide from redact that a report has changed.
 func TestGatesAndRedact_CannotReadSuppressions(t *testing.T) {
 	all := dependencies(t)
-	for _, dir := range []string{"analyze/gates/whatif", "analyze/gates/upgrade", "internal/redact"} {
+	for _, dir := range []string{"analyze/gates/whatif", "analyze/gates/removable", "analyze/gates/upgrade", "internal/redact"} {
 		if !slices.Contains(all[dir], "analyze/diagnosis") {
 			t.Errorf("%s does not depend on analyze/diagnosis, want it to run rules", dir)
 		}

@@ -1,4 +1,4 @@
-package whatif
+package removable
 
 import (
 	"slices"
@@ -6,6 +6,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
@@ -407,6 +409,51 @@ func TestJointRemoval_NeedsTheRemainingNodesUp_Decisions(t *testing.T) {
 			report := reportOnRemoving(t, given.All(layout, row.fact), row.leaving...)
 			if got, reason := report.Decide(); got != row.want {
 				t.Errorf("Decide() = %s (%s), want %s", got, reason, row.want)
+			}
+		})
+	}
+}
+
+func TestNewScaleDownReport_NoNodeIsDropped(t *testing.T) {
+	probe := lint.Finding{Actions: actions.List{actions.ProbeNodes.For(message.Nodes(1))}}
+	for name, row := range map[string]struct {
+		run  func(*lint.Pass)
+		want health.Answer
+	}{
+		"healthy":        {func(*lint.Pass) {}, health.Yes},
+		"a precaution":   {func(p *lint.Pass) { p.Report(probe) }, health.No},
+		"a rule crashes": {func(*lint.Pass) { panic("bug") }, health.Undecided},
+	} {
+		t.Run(name, func(t *testing.T) {
+			capture := given.Cluster(t)
+			report, err := NewScaleDownReport("", capture, capture, []*lint.Rule{{ID: "test", Severity: lint.Warning, Run: row.run}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			report.Manifest = &ManifestMatch{Started: []cluster.NodeID{1, 2, 3, 4, 5}}
+			if got, reason := report.Decide(); got != row.want {
+				t.Errorf("Decide() = %s, %q, want %s", got, reason, row.want)
+			}
+		})
+	}
+}
+
+func TestRemoval_SharedAddress_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want health.Answer
+	}{
+		"no address is shared":      {nil, health.Yes},
+		"N5 has the address of N4":  {given.SameAddress(4, 5), health.Yes},
+		"two other nodes share one": {given.SameAddress(3, 4), health.Undecided},
+		"N4 has the same address, and the only other ingress": {
+			given.All(given.SameAddress(4, 5), given.LacksRole(cluster.RoleHTTPIngress, 1, 2, 3)), health.Undecided,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			report := reportOnRemoving(t, given.All(given.OnlyMetadata, given.AssumedHealthy, row.fact), "N5")
+			if got, reason := report.Decide(); got != row.want {
+				t.Errorf("Decide() = %s (%s), want %s; undecided: %v", got, reason, row.want, report.Undecided)
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package whatif
+package removable
 
 import (
 	"restate-lint/analyze"
@@ -38,9 +38,9 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case len(r.Prohibitions) > 0:
 		return health.No, "do not change any node while a restart is forbidden."
 	case len(nodes[RemovalBlocked]) > 0:
-		return health.No, "the cluster still depends on " + nameServers(r.Status, nodes[RemovalBlocked]...) + "."
+		return health.No, "the cluster still depends on " + r.nameServers(nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
-		return health.No, "the cluster cannot do without all of " + nameServers(r.Status, r.JointRemoval.Nodes...) + "."
+		return health.No, "the cluster cannot do without all of " + r.nameServers(r.JointRemoval.Nodes...) + "."
 	case len(nodes[RemovalUndecided]) == len(r.Nodes) && len(manifest.LostRoles) == 0 && r.areAllRemoved():
 		return health.Undecided, wording.ListWithVerb(nodes[RemovalUndecided], "is", "are") +
 			" already removed, but the capture does not show whether anything still references " +
@@ -61,7 +61,12 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.Yes, "the change takes no node or role that the cluster depends on."
 	}
 	safe := nodes[RemovalSafe][:len(r.Nodes)] // without the nodes that only lose roles
-	return health.Yes, "nothing depends on " + nameServers(r.Status, safe...) + "." + r.describeAbsent()
+	return health.Yes, "nothing depends on " + r.nameServers(safe...) + "." + r.describeAbsent()
+}
+
+// nameServers lists nodes with the names by which the operator stops them.
+func (r *RemovalReport) nameServers(ids ...cluster.NodeID) string {
+	return message.NewNamer(r.Status.Evidence().Capture.Snapshot).List(ids...)
 }
 
 // areAllRemoved reports whether r has nodes, and all of them have been removed from the cluster.

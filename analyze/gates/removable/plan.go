@@ -1,4 +1,4 @@
-package whatif
+package removable
 
 import (
 	"slices"
@@ -158,7 +158,7 @@ func (r *removalChecker) dependsOnRepairs(leaving diagnosis.NodeList, blockers [
 // repair: partitions have moved away from the node that stores their local logs, or segments are
 // under-replicated because of another node. Any node may then hold the last copy of some data.
 func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
-	return r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
+	return r.status.Has(health.LocalLogsLeft) || !lists.IsSubset(r.status.NodesWith(health.UnderReplicated), ids)
 }
 
 // drainActions returns the actions that take a registered node out of service. blockers are the

@@ -1,4 +1,4 @@
-package whatif_test
+package removable_test
 
 import (
 	"encoding/json"
@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/gates/whatif"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 )
@@ -19,12 +19,12 @@ func TestBlockerKinds_MatchSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	enum := regexp.MustCompile(`\[[^\[\]]*"nodeset-sealed"[^\[\]]*\]`).Find(schema)
-	var want []whatif.BlockerKind
+	var want []removable.BlockerKind
 	if err := json.Unmarshal(enum, &want); err != nil {
 		t.Fatal(err)
 	}
 	slices.Sort(want)
-	if got := whatif.BlockerKinds(); !slices.Equal(got, want) {
+	if got := removable.BlockerKinds(); !slices.Equal(got, want) {
 		t.Errorf("BlockerKinds() = %v, want those of the schema, %v", got, want)
 	}
 	for _, kind := range want {

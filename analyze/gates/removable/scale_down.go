@@ -1,4 +1,4 @@
-package whatif
+package removable
 
 import (
 	"errors"
@@ -68,7 +68,7 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 // NewScaleDownReport evaluates what a new compose file or Kubernetes manifest would take away from
 // the captured cluster: the registered nodes that it no longer starts, and the roles that it no
 // longer gives to the other nodes. manifest is that file, loaded as a capture. version and checks
-// are as for NewWhatIf.
+// are as for NewRemovalReport.
 //
 // The Nodes of the report are empty if the manifest does not drop any node, or if it cannot be
 // matched with the nodes. The error is diagnosis.ErrNoNodes if the nodes configuration is missing

@@ -1,4 +1,4 @@
-package whatif
+package removable
 
 import (
 	"fmt"
@@ -18,9 +18,9 @@ var removalVerdictStyles = map[RemovalVerdict]page.Style{
 	RemovalUndecided: page.Bold,
 }
 
-// PrintableRemoval formats the verdicts on removing nodes. With brief it prints one table row for
+// Printable formats the verdicts on removing nodes. With brief it prints one table row for
 // each node, and otherwise each node's blockers and steps.
-func PrintableRemoval(result *RemovalReport, brief bool) page.Answer {
+func Printable(result *RemovalReport, brief bool) page.Answer {
 	return page.NewAnswer(result, func(p *page.Page, result *RemovalReport) {
 		undecided := result.Undecided
 		if brief {

@@ -1,4 +1,4 @@
-package whatif_test
+package removable_test
 
 import (
 	"bytes"
@@ -14,17 +14,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
-	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/planner"
-	"restate-lint/analyze/gates/whatif"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	_ "restate-lint/internal/testing/lazygc"
-	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/smallcluster"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testoutput"
@@ -37,9 +36,9 @@ import (
 
 // removalReport returns the report on removing the selected nodes, or on each node if there are no
 // selectors.
-func removalReport(t *testing.T, s *evidence.Capture, selectors ...string) *whatif.RemovalReport {
+func removalReport(t *testing.T, s *evidence.Capture, selectors ...string) *removable.RemovalReport {
 	t.Helper()
-	report, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), selectors)
+	report, err := removable.NewRemovalReport("", s, invariant.IdleRules(), selectors)
 	if err != nil {
 		t.Fatalf("NewRemovalReport(%q) failed: %v", selectors, err)
 	}
@@ -47,7 +46,7 @@ func removalReport(t *testing.T, s *evidence.Capture, selectors ...string) *what
 }
 
 // removalOf returns the answer on removing only the node id.
-func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) whatif.NodeRemoval {
+func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) removable.NodeRemoval {
 	t.Helper()
 	report := removalReport(t, s, id.String())
 	if len(report.Nodes) != 1 {
@@ -58,7 +57,7 @@ func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) whatif.Node
 
 // blockerSummaries returns each blocker as its kind followed by its loglets or partitions: "kind",
 // "kind 0_0 1_0" or "kind 2 3".
-func blockerSummaries(removal whatif.NodeRemoval) (list []string) {
+func blockerSummaries(removal removable.NodeRemoval) (list []string) {
 	for _, b := range removal.Blockers {
 		text := string(b.Kind)
 		for _, loglet := range b.Loglets {
@@ -89,25 +88,25 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 	for _, example := range []struct {
 		step     string
 		node     cluster.NodeID
-		verdict  whatif.RemovalVerdict
+		verdict  removable.RemovalVerdict
 		blockers []string
 		accepts  bool
-		reason   whatif.RestatectlReason
+		reason   removable.RestatectlReason
 		printed  []string // messages that restatectl printed
 	}{
-		{"0-before", 4, whatif.RemovalBlocked,
+		{"0-before", 4, removable.RemovalBlocked,
 			[]string{"storage-state", "worker-state", "nodeset-open 0_8 3_5", "nodeset-sealed 0_0 1_0 2_0 3_0",
-				"sequencer 0_8 3_5", "replica-set 0 2 3"}, false, whatif.ReasonStorageReadWrite, []string{readWriteRefusal}},
-		{"1-read-only", 4, whatif.RemovalBlocked, []string{sealed}, false, whatif.ReasonUsedByLoglet,
+				"sequencer 0_8 3_5", "replica-set 0 2 3"}, false, removable.ReasonStorageReadWrite, []string{readWriteRefusal}},
+		{"1-read-only", 4, removable.RemovalBlocked, []string{sealed}, false, removable.ReasonUsedByLoglet,
 			[]string{loglet2Refusal, loglet1Refusal}},
-		{"2-gone", 4, whatif.RemovalBlocked, []string{sealed}, false, whatif.ReasonUsedByLoglet, []string{loglet2Refusal}},
-		{"3-disabled", 4, whatif.RemovalBlocked, []string{sealed}, true, whatif.ReasonStorageDisabled, nil},
-		{"4-tombstone", 4, whatif.RemovedTooEarly, []string{sealed}, true, whatif.ReasonNotRegistered, nil},
-		{"0-before", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
-		{"1-read-only", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
-		{"2-gone", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
-		{"3-disabled", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
-		{"4-tombstone", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
+		{"2-gone", 4, removable.RemovalBlocked, []string{sealed}, false, removable.ReasonUsedByLoglet, []string{loglet2Refusal}},
+		{"3-disabled", 4, removable.RemovalBlocked, []string{sealed}, true, removable.ReasonStorageDisabled, nil},
+		{"4-tombstone", 4, removable.RemovedTooEarly, []string{sealed}, true, removable.ReasonNotRegistered, nil},
+		{"0-before", 5, removable.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, removable.ReasonNone, nil},
+		{"1-read-only", 5, removable.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, removable.ReasonNone, nil},
+		{"2-gone", 5, removable.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, removable.ReasonNone, nil},
+		{"3-disabled", 5, removable.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, removable.ReasonNone, nil},
+		{"4-tombstone", 5, removable.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, removable.ReasonNone, nil},
 	} {
 		t.Run(fmt.Sprintf("%s/%v", example.step, example.node), func(t *testing.T) {
 			s := openCapture(t, "removed-node-1.7.12/"+example.step)
@@ -136,7 +135,7 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 			if !slices.IsSorted(answer.Refusals) {
 				t.Errorf("the refusals are %q, want them sorted", answer.Refusals)
 			}
-			if example.reason == whatif.ReasonUsedByLoglet && len(answer.Refusals) != 4 {
+			if example.reason == removable.ReasonUsedByLoglet && len(answer.Refusals) != 4 {
 				t.Errorf("the refusals are %q, want one for each of the four logs", answer.Refusals)
 			}
 		})
@@ -178,12 +177,12 @@ func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
 }
 
 // stepLines returns the removal steps as printed lines.
-func stepLines(removal whatif.NodeRemoval) []string {
+func stepLines(removal removable.NodeRemoval) []string {
 	return actions.FormatSteps(removal.Steps, "# ")
 }
 
 // stepCommands returns the shell commands of the removal steps.
-func stepCommands(removal whatif.NodeRemoval) (commands []string) {
+func stepCommands(removal removable.NodeRemoval) (commands []string) {
 	for _, step := range removal.Steps {
 		if step.Command.String() != "" {
 			commands = append(commands, step.Command.String())
@@ -260,41 +259,41 @@ func TestRemoval_MergesLogIDsIntoRanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := drainedCluster()
-			segment := m.logs[0][0]
-			m.logs = nil
+			segment := m.Logs[0][0]
+			m.Logs = nil
 			for log := range example.logs {
-				segment.nodeset = []uint32{1, 2, 3}
+				segment.Nodeset = []uint32{1, 2, 3}
 				if log%example.every == 0 {
-					segment.nodeset = []uint32{1, 2, 4}
+					segment.Nodeset = []uint32{1, 2, 4}
 				}
-				m.logs = append(m.logs, []syntheticSegment{segment})
+				m.Logs = append(m.Logs, []smallcluster.Segment{segment})
 			}
-			if got := stepCommands(removalOf(t, m.snapshot(t), 4)); !slices.Contains(got, example.want) {
+			if got := stepCommands(removalOf(t, m.Capture(t), 4)); !slices.Contains(got, example.want) {
 				t.Errorf("the commands are %q, want %q among them", got, example.want)
 			}
 		})
 	}
 }
 
-// drainedCluster returns smallCluster plus a node N4 that is read-only, draining, and not
+// drainedCluster returns smallcluster.New plus a node N4 that is read-only, draining, and not
 // referenced by any metadata.
-func drainedCluster() *syntheticCluster {
-	m := smallCluster()
-	m.logs[0][0].nodeset = []uint32{1, 2, 3}
-	m.nodes = append(m.nodes, syntheticNode{
-		id:       4,
-		storage:  "read-only",
-		worker:   "draining",
-		metadata: "standby",
-		location: "eu.b",
-		roles:    []string{"worker", "log-server"},
+func drainedCluster() *smallcluster.Cluster {
+	m := smallcluster.New()
+	m.Logs[0][0].Nodeset = []uint32{1, 2, 3}
+	m.Nodes = append(m.Nodes, smallcluster.Node{
+		ID:       4,
+		Storage:  "read-only",
+		Worker:   "draining",
+		Metadata: "standby",
+		Location: "eu.b",
+		Roles:    []string{"worker", "log-server"},
 	})
 	return m
 }
 
 func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
-	removal := removalOf(t, drainedCluster().snapshot(t), 4)
-	if removal.Verdict != whatif.RemovalSafe {
+	removal := removalOf(t, drainedCluster().Capture(t), 4)
+	if removal.Verdict != removable.RemovalSafe {
 		t.Errorf("removing N4 is %s, want safe", removal.Verdict)
 	}
 	if got := blockerSummaries(removal); len(got) > 0 {
@@ -320,49 +319,49 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 	for _, example := range []struct {
 		name   string
-		change func(*syntheticCluster)
+		change func(*smallcluster.Cluster)
 		want   string
 	}{
-		{"storage state", func(m *syntheticCluster) { m.nodes[3].storage = "read-write" },
+		{"storage state", func(m *smallcluster.Cluster) { m.Nodes[3].Storage = "read-write" },
 			"storage-state; refuses: " + readWriteRefusal},
-		{"worker state", func(m *syntheticCluster) { m.nodes[3].worker = "active" }, "worker-state; accepts"},
-		{"replica set", func(m *syntheticCluster) { m.replicas[0] = []uint32{1, 4} }, "replica-set 0; accepts"},
-		{"frozen leadership", func(m *syntheticCluster) {
-			m.replicas[0], m.frozenPartitions = []uint32{4, 1}, []int{0}
+		{"worker state", func(m *smallcluster.Cluster) { m.Nodes[3].Worker = "active" }, "worker-state; accepts"},
+		{"replica set", func(m *smallcluster.Cluster) { m.Replicas[0] = []uint32{1, 4} }, "replica-set 0; accepts"},
+		{"frozen leadership", func(m *smallcluster.Cluster) {
+			m.Replicas[0], m.FrozenPartitions = []uint32{4, 1}, []int{0}
 		}, "outage, replica-set 0, leadership-freeze 0; accepts"},
-		{"metadata membership", func(m *syntheticCluster) {
-			m.nodes[3].metadata, m.nodes[3].roles = "member", []string{"metadata-server"}
+		{"metadata membership", func(m *smallcluster.Cluster) {
+			m.Nodes[3].Metadata, m.Nodes[3].Roles = "member", []string{"metadata-server"}
 		}, "metadata-member; refuses: metadata server is an active member"},
-		{"membership without the role", func(m *syntheticCluster) {
-			m.nodes[3].metadata = "member"
+		{"membership without the role", func(m *smallcluster.Cluster) {
+			m.Nodes[3].Metadata = "member"
 		}, "; accepts"},
-		{"nodeset", func(m *syntheticCluster) { m.logs[0][0].nodeset = []uint32{1, 2, 4} },
+		{"nodeset", func(m *smallcluster.Cluster) { m.Logs[0][0].Nodeset = []uint32{1, 2, 4} },
 			"nodeset-open 0_0; refuses: log server is part of a node set of loglet 0_0. " +
 				"You need to trim this loglet before disabling the log server"},
-		{"nodeset of a disabled node", func(m *syntheticCluster) {
-			m.logs[0][0].nodeset = []uint32{1, 2, 4}
-			m.nodes[3].storage = "disabled"
+		{"nodeset of a disabled node", func(m *smallcluster.Cluster) {
+			m.Logs[0][0].Nodeset = []uint32{1, 2, 4}
+			m.Nodes[3].Storage = "disabled"
 		}, "start-unsafe, nodeset-open 0_0; accepts"},
-		{"last of a role", func(m *syntheticCluster) { m.nodes[3].roles = []string{"admin"} }, "last-of-role; accepts"},
-		{"log capacity", func(m *syntheticCluster) { m.nodes[1].storage, m.nodes[2].storage = "read-only", "gone" },
+		{"last of a role", func(m *smallcluster.Cluster) { m.Nodes[3].Roles = []string{"admin"} }, "last-of-role; accepts"},
+		{"log capacity", func(m *smallcluster.Cluster) { m.Nodes[1].Storage, m.Nodes[2].Storage = "read-only", "gone" },
 			"log-capacity; accepts"},
-		{"log capacity in zones", func(m *syntheticCluster) {
-			m.logReplication = "{zone: 2}"
-			m.nodes[2].storage = "read-only"
+		{"log capacity in zones", func(m *smallcluster.Cluster) {
+			m.LogReplication = "{zone: 2}"
+			m.Nodes[2].Storage = "read-only"
 		}, "log-capacity; accepts"},
-		{"partition capacity", func(m *syntheticCluster) {
-			m.nodes[1].worker, m.nodes[2].worker = "draining", "disabled"
+		{"partition capacity", func(m *smallcluster.Cluster) {
+			m.Nodes[1].Worker, m.Nodes[2].Worker = "draining", "disabled"
 		}, "partition-capacity; accepts"},
-		{"capacity that the node does not give", func(m *syntheticCluster) {
-			m.nodes[3].roles = []string{"admin"}
-			m.nodes[0].roles = append(m.nodes[0].roles, "admin")
-			m.nodes[1].storage, m.nodes[2].storage, m.nodes[3].storage = "read-only", "gone", "provisioning"
+		{"capacity that the node does not give", func(m *smallcluster.Cluster) {
+			m.Nodes[3].Roles = []string{"admin"}
+			m.Nodes[0].Roles = append(m.Nodes[0].Roles, "admin")
+			m.Nodes[1].Storage, m.Nodes[2].Storage, m.Nodes[3].Storage = "read-only", "gone", "provisioning"
 		}, "; accepts"},
 	} {
 		t.Run(example.name, func(t *testing.T) {
 			m := drainedCluster()
 			example.change(m)
-			removal := removalOf(t, m.snapshot(t), 4)
+			removal := removalOf(t, m.Capture(t), 4)
 			got := strings.Join(blockerSummaries(removal), ", ") + "; "
 			if *removal.Restatectl.Accepts {
 				got += "accepts"
@@ -372,9 +371,9 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 			if got != example.want {
 				t.Errorf("the blockers and the response of restatectl are %q, want %q", got, example.want)
 			}
-			mayVote := m.nodes[3].metadata == "member"
+			mayVote := m.Nodes[3].Metadata == "member"
 			wantSafe := len(removal.Blockers) == 0 && !mayVote
-			if (removal.Verdict == whatif.RemovalSafe) != wantSafe {
+			if (removal.Verdict == removable.RemovalSafe) != wantSafe {
 				t.Errorf("removing N4 is %s, want safe: %t", removal.Verdict, wantSafe)
 			}
 		})
@@ -383,17 +382,17 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 
 func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 	m := drainedCluster()
-	files := m.files()
+	files := m.Files()
 	logs := strings.Replace(string(files["bifrost_config.json"].Data), `"logs":[`, `"logs":[
  [7,{"chain":[[1,{"index":0,"kind":"local","params":"30064771072"}]]}],`, 1)
-	removalWith := func(t *testing.T, logs string) whatif.NodeRemoval {
+	removalWith := func(t *testing.T, logs string) removable.NodeRemoval {
 		t.Helper()
 		files["bifrost_config.json"].Data = []byte(logs)
 		return removalOf(t, readFiles(t, files), 4)
 	}
 	t.Run("local segment", func(t *testing.T) {
 		removal := removalWith(t, logs)
-		if removal.Verdict != whatif.RemovalBlocked {
+		if removal.Verdict != removable.RemovalBlocked {
 			t.Errorf("removing N4 is %s, want blocked", removal.Verdict)
 		}
 		if got, want := blockerSummaries(removal), []string{"local-loglet 7_0"}; !slices.Equal(got, want) {
@@ -408,12 +407,12 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 	})
 	// restatectl reports only one segment of each log.
 	t.Run("local and replicated segment in one log", func(t *testing.T) {
-		m.logs[0][0].nodeset = []uint32{1, 4}
-		both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`,
+		m.Logs[0][0].Nodeset = []uint32{1, 4}
+		both := strings.Replace(string(m.Files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`,
 			`[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
 		got := removalWith(t, both).Restatectl
-		if got.Reason != whatif.ReasonUsedByLoglet {
-			t.Errorf("the reason of restatectl is %q, want %q", got.Reason, whatif.ReasonUsedByLoglet)
+		if got.Reason != removable.ReasonUsedByLoglet {
+			t.Errorf("the reason of restatectl is %q, want %q", got.Reason, removable.ReasonUsedByLoglet)
 		}
 		if len(got.Refusals) != 1 {
 			t.Errorf("the refusals are %q, want one", got.Refusals)
@@ -422,9 +421,9 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 	t.Run("local default provider", func(t *testing.T) {
 		provider := regexp.MustCompile(`"default_provider":\{.*?\}\}`)
 		got := removalWith(t, provider.ReplaceAllString(logs, `"default_provider":"local"`)).Restatectl
-		want := whatif.RestatectlPrediction{
+		want := removable.RestatectlPrediction{
 			Accepts:  new(false),
-			Reason:   whatif.ReasonDefaultProvider,
+			Reason:   removable.ReasonDefaultProvider,
 			Refusals: []string{"current default loglet provider 'local', does not support disabling nodes"},
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -436,12 +435,12 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 	for _, document := range []string{"bifrost_config.json", "pp_epoch_0.json", "partition_table.json"} {
 		t.Run("without "+document, func(t *testing.T) {
-			files := drainedCluster().files()
+			files := drainedCluster().Files()
 			delete(files, document)
 			report := removalReport(t, readFiles(t, files), "N4")
 			removal := report.Nodes[0]
-			if removal.Verdict != whatif.RemovalUndecided {
-				t.Errorf("removing N4 is %s, want %s", removal.Verdict, whatif.RemovalUndecided)
+			if removal.Verdict != removable.RemovalUndecided {
+				t.Errorf("removing N4 is %s, want %s", removal.Verdict, removable.RemovalUndecided)
 			}
 			if len(report.Undecided) == 0 {
 				t.Error("the report has no undecided part, want at least one")
@@ -455,9 +454,9 @@ func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 
 func TestRemoval_UnreferencedTombstoneIsSafe(t *testing.T) {
 	m := drainedCluster()
-	m.nodes[3].removed = true
-	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.RemovalSafe {
+	m.Nodes[3].Removed = true
+	removal := removalOf(t, m.Capture(t), 4)
+	if removal.Verdict != removable.RemovalSafe {
 		t.Errorf("removing N4 is %s, want safe", removal.Verdict)
 	}
 	if removal.Class != cluster.Removed {
@@ -472,17 +471,17 @@ func TestRemoval_UnreferencedTombstoneIsSafe(t *testing.T) {
 }
 
 // removedReplicaCluster returns drainedCluster after N4 was removed while it was still a replica.
-func removedReplicaCluster() *syntheticCluster {
+func removedReplicaCluster() *smallcluster.Cluster {
 	m := drainedCluster()
-	m.nodes[3].removed = true
-	m.replicas[0] = []uint32{1, 4}
+	m.Nodes[3].Removed = true
+	m.Replicas[0] = []uint32{1, 4}
 	return m
 }
 
 func TestRemoval_TombstoneInReplicaSetWasRemovedTooEarly(t *testing.T) {
-	removal := removalOf(t, removedReplicaCluster().snapshot(t), 4)
-	if removal.Verdict != whatif.RemovedTooEarly {
-		t.Errorf("the verdict on N4 is %s, want %s", removal.Verdict, whatif.RemovedTooEarly)
+	removal := removalOf(t, removedReplicaCluster().Capture(t), 4)
+	if removal.Verdict != removable.RemovedTooEarly {
+		t.Errorf("the verdict on N4 is %s, want %s", removal.Verdict, removable.RemovedTooEarly)
 	}
 	if len(stepLines(removal)) == 0 {
 		t.Error("there are no steps, want a repair")
@@ -490,7 +489,7 @@ func TestRemoval_TombstoneInReplicaSetWasRemovedTooEarly(t *testing.T) {
 }
 
 func TestRemoval_RejectsUnreferencedUnknownNode(t *testing.T) {
-	_, err := whatif.NewRemovalReport("", removedReplicaCluster().snapshot(t), invariant.IdleRules(), []string{"N9"})
+	_, err := removable.NewRemovalReport("", removedReplicaCluster().Capture(t), invariant.IdleRules(), []string{"N9"})
 	const want = "N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)"
 	if err == nil || err.Error() != want {
 		t.Errorf("NewRemovalReport(N9) error = %v, want %q", err, want)
@@ -499,10 +498,10 @@ func TestRemoval_RejectsUnreferencedUnknownNode(t *testing.T) {
 
 func TestRemoval_UnknownNodesetMemberWasRemovedTooEarly(t *testing.T) {
 	m := removedReplicaCluster()
-	m.logs[0][0].nodeset = []uint32{1, 9}
-	removal := removalOf(t, m.snapshot(t), 9)
-	if removal.Verdict != whatif.RemovedTooEarly {
-		t.Errorf("the verdict on N9 is %s, want %s", removal.Verdict, whatif.RemovedTooEarly)
+	m.Logs[0][0].Nodeset = []uint32{1, 9}
+	removal := removalOf(t, m.Capture(t), 9)
+	if removal.Verdict != removable.RemovedTooEarly {
+		t.Errorf("the verdict on N9 is %s, want %s", removal.Verdict, removable.RemovedTooEarly)
 	}
 	if removal.Class != cluster.Unknown {
 		t.Errorf("the class of N9 is %v, want unknown", removal.Class)
@@ -511,7 +510,7 @@ func TestRemoval_UnknownNodesetMemberWasRemovedTooEarly(t *testing.T) {
 
 // Operators paste commands into a shell, so untrusted node names must not appear in them.
 func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
-	files := drainedCluster().files()
+	files := drainedCluster().Files()
 	files["nodes_config.json"].Data = []byte(strings.Replace(string(files["nodes_config.json"].Data), `"name":"n4"`,
 		`"name":"n4\nrm -rf $HOME"`, 1))
 	for _, command := range stepLines(removalOf(t, readFiles(t, files), 4)) {
@@ -524,7 +523,7 @@ func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
 // After one of three nodes is removed, both remaining nodes are single points of failure.
 func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 	report := removalReport(t, openCapture(t, "healthy-3node-1.7.12"), "n2")
-	want := &whatif.RemainingRisk{
+	want := &removable.RemainingRisk{
 		CriticalForWrites: []cluster.NodeID{1, 3}, CriticalForMetadata: []cluster.NodeID{1, 3},
 		Warning: "After the removal, losing N1 or N3 would prevent new log segments. " +
 			"After the removal, losing N1 or N3 would break the metadata quorum. Consider adding a node first.",
@@ -548,111 +547,6 @@ func TestRemoval_DoesNotWarnIfRedundancyRemains(t *testing.T) {
 	}
 }
 
-// A node is critical for writes after a removal exactly if no nodeset can be selected without both
-// nodes.
-func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
-	t.Parallel()
-	warned, spared := 0, 0
-	property.Check(t, func(t *rapid.T) {
-		m := drawCluster(t)
-		m.logReplication = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
-			"{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
-		for i, node := range m.nodes {
-			if !slices.Contains(node.roles, "metadata-server") { // the state member would leave the quorum unknown
-				m.nodes[i].metadata = "standby"
-			}
-		}
-		s := m.snapshot(t)
-		replication := s.Logs.DefaultProvider.Replication
-		removedTogether := make(map[[2]string]bool)
-		chosen := func(words ...string) whatif.NodeSelection {
-			answer, err := whatif.NewReplicationReport("", s, invariant.IdleRules(), replication, words)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return answer.Logs
-		}
-		for i, leaves := range m.nodes {
-			if leaves.removed {
-				continue
-			}
-			name := cluster.NodeID(leaves.id).String()
-			answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{name})
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := answer.Nodes[0].RemainingRisk
-			if got == nil {
-				if leaves.storage == "read-write" {
-					t.Errorf("RemainingRisk of %s = nil, want one for a read-write node", name)
-				}
-				if len(leaves.roles) > 1 {
-					t.Errorf("RemainingRisk of %s = nil, want one for the roles %v", name, leaves.roles)
-				}
-				continue
-			}
-			left := chosen(name)
-			if (got.CriticalForWrites != nil) != left.Possible {
-				t.Errorf("without %s, CriticalForWrites = %#v, want non-nil: %t",
-					name, got.CriticalForWrites, left.Possible)
-			}
-			for _, other := range m.nodes {
-				word := cluster.NodeID(other.id).String()
-				if other.removed || other.id == leaves.id {
-					continue
-				}
-				both := chosen(name, word)
-				if left.Possible && slices.Contains(got.CriticalForWrites, cluster.NodeID(other.id)) == both.Possible {
-					t.Errorf("without %s, CriticalForWrites = %v, want %s among them: %t",
-						name, got.CriticalForWrites, word, !both.Possible)
-				}
-				pair := [2]string{min(name, word), max(name, word)}
-				if removedTogether[pair] {
-					continue
-				}
-				removedTogether[pair] = true
-				together, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{name, word})
-				if err != nil {
-					t.Fatal(err)
-				}
-				holds := leaves.storage == "read-write" || other.storage == "read-write" ||
-					slices.Contains(leaves.roles, "log-server") || slices.Contains(other.roles, "log-server")
-				short := slices.ContainsFunc(together.JointRemoval.Blockers, func(b whatif.Blocker) bool {
-					return b.Kind == whatif.BlockedByLogCapacity
-				})
-				if want := holds && !both.Possible; short != want {
-					t.Errorf("log capacity blocks the removal of %s and %s: %t, want %t", name, word, short, want)
-				}
-			}
-			members, votes := 0, 0
-			for k, other := range m.nodes {
-				if k == i || other.removed || other.metadata != "member" {
-					continue
-				}
-				members++
-				if slices.Contains(other.roles, "metadata-server") && other.storage != "data-loss" {
-					votes++
-				}
-			}
-			if fragile := votes == members/2+1; (len(got.CriticalForMetadata) > 0) != fragile {
-				t.Errorf("without %s, %d of %d members vote: CriticalForMetadata = %v, want some nodes: %t",
-					name, votes, members, got.CriticalForMetadata, fragile)
-			}
-			if got.Warning == "" {
-				spared++
-			} else {
-				warned++
-			}
-		}
-	})
-	if warned == 0 {
-		t.Error("no generated removal has a warning, want some")
-	}
-	if spared == 0 {
-		t.Error("every generated removal has a warning, want some without")
-	}
-}
-
 // A node can be selected by its name, unless two nodes share that name.
 func TestRemoval_SelectsNodesByName(t *testing.T) {
 	for name, example := range map[string]struct{ nameOfN4, selector, want string }{
@@ -672,11 +566,11 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			files := drainedCluster().files()
+			files := drainedCluster().Files()
 			config := files["nodes_config.json"]
 			config.Data = bytes.Replace(config.Data, []byte(`"name":"n4"`), []byte(`"name":"`+example.nameOfN4+`"`), 1)
 			s := readFiles(t, files)
-			answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{example.selector})
+			answer, err := removable.NewRemovalReport("", s, invariant.IdleRules(), []string{example.selector})
 			var names []string
 			if err != nil {
 				names = append(names, "error: "+err.Error())
@@ -713,8 +607,8 @@ func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 	} {
 		t.Run(example.name, func(t *testing.T) {
 			m := drainedCluster()
-			m.logs[0][0].nodeset = example.nodeset
-			files := m.files()
+			m.Logs[0][0].Nodeset = example.nodeset
+			files := m.Files()
 			if example.config != "" {
 				files["sql-config.json"] = &fstest.MapFile{Data: []byte("[" + example.config + "]")}
 			}
@@ -729,25 +623,25 @@ func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 // A metadata cluster of three members keeps its size if a standby node can replace the leaving one.
 func TestRemoval_ReplacesMetadataMember(t *testing.T) {
 	const add, remove = "restatectl metadata-server add-node N4", "restatectl metadata-server remove-node N1"
-	candidate := syntheticNode{
-		id: 4, storage: "read-write", worker: "active", metadata: "standby", roles: []string{"metadata-server"},
+	candidate := smallcluster.Node{
+		ID: 4, Storage: "read-write", Worker: "active", Metadata: "standby", Roles: []string{"metadata-server"},
 	}
-	for name, change := range map[string]func(*syntheticNode){
-		"candidate": func(*syntheticNode) {},
-		"member":    func(n *syntheticNode) { n.metadata = "member" },
-		"removed":   func(n *syntheticNode) { n.removed = true },
-		"draining":  func(n *syntheticNode) { n.worker = "draining" },
-		"read-only": func(n *syntheticNode) { n.storage = "read-only" },
-		"no server": func(n *syntheticNode) { n.roles = []string{"worker"} },
+	for name, change := range map[string]func(*smallcluster.Node){
+		"candidate": func(*smallcluster.Node) {},
+		"member":    func(n *smallcluster.Node) { n.Metadata = "member" },
+		"removed":   func(n *smallcluster.Node) { n.Removed = true },
+		"draining":  func(n *smallcluster.Node) { n.Worker = "draining" },
+		"read-only": func(n *smallcluster.Node) { n.Storage = "read-only" },
+		"no server": func(n *smallcluster.Node) { n.Roles = []string{"worker"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, other := drainedCluster(), candidate
 			change(&other)
-			m.nodes[3] = other
-			for i := range m.nodes[:3] {
-				m.nodes[i].metadata, m.nodes[i].roles = "member", []string{"metadata-server", "worker", "log-server"}
+			m.Nodes[3] = other
+			for i := range m.Nodes[:3] {
+				m.Nodes[i].Metadata, m.Nodes[i].Roles = "member", []string{"metadata-server", "worker", "log-server"}
 			}
-			commands := stepCommands(removalOf(t, m.snapshot(t), 1))
+			commands := stepCommands(removalOf(t, m.Capture(t), 1))
 			if want := name == "candidate"; slices.Contains(commands, add) != want {
 				t.Errorf("the commands are %q, want %q among them: %t", commands, add, want)
 			}
@@ -761,10 +655,10 @@ func TestRemoval_ReplacesMetadataMember(t *testing.T) {
 // An unreadable node entry may be a node or a tombstone.
 func TestRemoval_UnreadableNodeEntryIsUndecided(t *testing.T) {
 	m := drainedCluster()
-	m.nodes[3].unreadable = true
-	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.RemovalUndecided {
-		t.Errorf("removing N4 is %s, want %s", removal.Verdict, whatif.RemovalUndecided)
+	m.Nodes[3].Unreadable = true
+	removal := removalOf(t, m.Capture(t), 4)
+	if removal.Verdict != removable.RemovalUndecided {
+		t.Errorf("removing N4 is %s, want %s", removal.Verdict, removable.RemovalUndecided)
 	}
 	if got := removal.Restatectl.Accepts; got != nil {
 		t.Errorf("restatectl accepts: %t, want unknown", *got)
@@ -777,18 +671,18 @@ func TestRemoval_UnreadableNodeEntryIsUndecided(t *testing.T) {
 
 // An unreadable log may reference any node.
 func TestRemoval_UnreadableLogIsNeverSafe(t *testing.T) {
-	files := drainedCluster().files()
+	files := drainedCluster().Files()
 	logs := string(files["bifrost_config.json"].Data)
 	for _, test := range []struct {
 		name, entry, reason string
-		want                whatif.RemovalVerdict
+		want                removable.RemovalVerdict
 	}{
-		{"log is a number", `[1,7]`, "log entry 0", whatif.RemovalUndecided},
-		{"chain is a number", `[1,{"chain":7}]`, "chain of log 1", whatif.RemovalUndecided},
-		{"chain is empty", `[1,{"chain":[]}]`, "log 1 has no segment", whatif.RemovalUndecided},
+		{"log is a number", `[1,7]`, "log entry 0", removable.RemovalUndecided},
+		{"chain is a number", `[1,{"chain":7}]`, "chain of log 1", removable.RemovalUndecided},
+		{"chain is empty", `[1,{"chain":[]}]`, "log 1 has no segment", removable.RemovalUndecided},
 		// Restate cannot decode the parameters either, so no node may stop.
 		{"invalid parameters", `[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}]`,
-			"in a segment of log 1", whatif.RemovalBlocked},
+			"in a segment of log 1", removable.RemovalBlocked},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, `"logs":[`+test.entry+",", 1))
@@ -813,8 +707,8 @@ func TestRemoval_UnreadableLogIsNeverSafe(t *testing.T) {
 // N4 is drained, so N3 is already the only writable node in its zone.
 func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 	m := drainedCluster()
-	m.logReplication = "{zone: 2}"
-	risk := removalOf(t, m.snapshot(t), 4).RemainingRisk
+	m.LogReplication = "{zone: 2}"
+	risk := removalOf(t, m.Capture(t), 4).RemainingRisk
 	if !slices.Equal(risk.CriticalForWrites, []cluster.NodeID{3}) {
 		t.Errorf("CriticalForWrites = %v, want only N3", risk.CriticalForWrites)
 	}
@@ -827,8 +721,8 @@ func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 // A partition table without a replication property requires one replica.
 func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 	m := drainedCluster()
-	m.nodes[1].worker, m.nodes[2].worker = "draining", "disabled"
-	files := m.files()
+	m.Nodes[1].Worker, m.Nodes[2].Worker = "draining", "disabled"
+	files := m.Files()
 	table := string(files["partition_table.json"].Data)
 	for name, test := range map[string]struct{ replication, blockers string }{
 		"two replicas":   {replication: `,"replication":{"limit":"{node: 2}"}`, blockers: "partition-capacity"},
@@ -850,7 +744,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 		t.Skip("needs a huge input")
 	}
 	first := removalReport(t, healthCapture(t, "captures/many-partitions-128-1.7.12")).Nodes[0]
-	if first.Verdict != whatif.RemovalBlocked {
+	if first.Verdict != removable.RemovalBlocked {
 		t.Errorf("removing %v is %s, want blocked", first.Node, first.Verdict)
 	}
 	if len(first.Steps) > 0 {
@@ -937,7 +831,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 }
 
 // removalFacts returns a line with what report says about its first node, apart from the blockers.
-func removalFacts(report *whatif.RemovalReport) string {
+func removalFacts(report *removable.RemovalReport) string {
 	removal, line := report.Nodes[0], "  "
 	for _, undecided := range report.Undecided {
 		line += fmt.Sprintf("undecided %s, ", undecided.Part)
@@ -962,7 +856,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		fmt.Fprintf(&text, "== %s\n", name)
 		for node := range all[name].Nodes.All() {
-			answer, err := whatif.NewRemovalReport("", all[name], rules.All(), []string{node.ID.String()})
+			answer, err := removable.NewRemovalReport("", all[name], rules.All(), []string{node.ID.String()})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -970,7 +864,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 			for _, b := range removal.Blockers {
 				kinds = append(kinds, strings.TrimSuffix(fmt.Sprintf("%s %d", b.Kind, b.Count), " 0"))
 				// an outage message only repeats the status headline
-				if b.Kind != whatif.BlockedByOutage {
+				if b.Kind != removable.BlockedByOutage {
 					messages[fmt.Sprintf("%s: %s\n", b.Kind, regexp.MustCompile(`\d+`).ReplaceAllString(b.Message, "#"))] = true
 				}
 			}
@@ -983,7 +877,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 				fmt.Fprintf(&text, "  undecided %s: %s\n", undecided.Part, undecided.Reason)
 			}
 			if restatectl := removal.Restatectl; restatectl.Accepts == nil ||
-				*restatectl.Accepts != (removal.Verdict == whatif.RemovalSafe) {
+				*restatectl.Accepts != (removal.Verdict == removable.RemovalSafe) {
 				fmt.Fprintf(&text, "  restatectl finds %q\n", restatectl.Reason)
 			}
 			if removal.RemainingRisk != nil && removal.RemainingRisk.Warning != "" {
@@ -1093,19 +987,19 @@ func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
 // A nodeset references N4, which is not registered. The reconfiguration that repairs this must
 // wait until N3 is read-only, or it would place new segments on N3.
 func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
-	m := &syntheticCluster{logReplication: "{node: 2}", partitionReplication: "{node: 2}"}
+	m := &smallcluster.Cluster{LogReplication: "{node: 2}", PartitionReplication: "{node: 2}"}
 	for _, id := range []uint32{1, 2, 3, 5} {
-		m.nodes = append(m.nodes, syntheticNode{
-			id: id, storage: "read-write", worker: "active", metadata: "member",
-			roles: []string{"worker", "log-server", "metadata-server", "admin"},
+		m.Nodes = append(m.Nodes, smallcluster.Node{
+			ID: id, Storage: "read-write", Worker: "active", Metadata: "member",
+			Roles: []string{"worker", "log-server", "metadata-server", "admin"},
 		})
 	}
-	m.logs = [][]syntheticSegment{
-		{{cluster.Replication{Node: 2}, []uint32{1, 2, 3}}},
-		{{cluster.Replication{Node: 2}, []uint32{1, 2, 4}}},
+	m.Logs = [][]smallcluster.Segment{
+		{{Replication: cluster.Replication{Node: 2}, Nodeset: []uint32{1, 2, 3}}},
+		{{Replication: cluster.Replication{Node: 2}, Nodeset: []uint32{1, 2, 4}}},
 	}
-	m.replicas = [][]uint32{{1, 2}, {1, 2}}
-	answer := removalReport(t, m.snapshot(t), "N3", "N4")
+	m.Replicas = [][]uint32{{1, 2}, {1, 2}}
+	answer := removalReport(t, m.Capture(t), "N3", "N4")
 	if answer.JointRemoval == nil {
 		t.Fatal("JointRemoval = nil, want a plan for both nodes")
 	}
@@ -1124,19 +1018,19 @@ func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
 // restatectl looks up each loglet by the id that its log and segment index imply, and panics if the
 // loglet has another id. It skips the logs for a disabled log server.
 func TestRemoval_PredictsPanicOnNonstandardLogletID(t *testing.T) {
-	for storage, want := range map[string]whatif.RestatectlReason{
-		"read-only": whatif.ReasonRestatectlPanics, "disabled": whatif.ReasonStorageDisabled,
+	for storage, want := range map[string]removable.RestatectlReason{
+		"read-only": removable.ReasonRestatectlPanics, "disabled": removable.ReasonStorageDisabled,
 	} {
 		t.Run(storage, func(t *testing.T) {
 			m := drainedCluster()
-			m.nodes[3].storage = storage
-			s := m.snapshot(t)
+			m.Nodes[3].Storage = storage
+			s := m.Capture(t)
 			s.Logs.Get(0).Segments[0].Loglet = cluster.NewLogletID(0, 9)
 			got := removalOf(t, s, 4).Restatectl
 			if got.Reason != want {
 				t.Errorf("the reason of restatectl is %q, want %q", got.Reason, want)
 			}
-			if wantAccepts := want == whatif.ReasonStorageDisabled; *got.Accepts != wantAccepts {
+			if wantAccepts := want == removable.ReasonStorageDisabled; *got.Accepts != wantAccepts {
 				t.Errorf("restatectl accepts: %t, want %t", *got.Accepts, wantAccepts)
 			}
 		})
@@ -1147,14 +1041,14 @@ func TestRemoval_PredictsPanicOnNonstandardLogletID(t *testing.T) {
 // may omit the only node of zone eu.b.
 func TestRemoval_BlockedIfNodesetMaySpanTooFewZones(t *testing.T) {
 	m := drainedCluster()
-	m.logReplication = "{region: 2, zone: 3}"
+	m.LogReplication = "{region: 2, zone: 3}"
 	for i, location := range []string{"eu.a", "eu.a", "eu.a", "us.a", "us.a", "us.a"} {
-		m.nodes = append(m.nodes, syntheticNode{
-			id: uint32(5 + i), storage: "read-write", worker: "active", metadata: "standby", location: location,
-			roles: []string{"log-server"},
+		m.Nodes = append(m.Nodes, smallcluster.Node{
+			ID: uint32(5 + i), Storage: "read-write", Worker: "active", Metadata: "standby", Location: location,
+			Roles: []string{"log-server"},
 		})
 	}
-	removal := removalOf(t, m.snapshot(t), 4)
+	removal := removalOf(t, m.Capture(t), 4)
 	if got, want := blockerSummaries(removal), []string{"log-capacity"}; !slices.Equal(got, want) {
 		t.Fatalf("the blockers are %q, want %q", got, want)
 	}
@@ -1162,4 +1056,34 @@ func TestRemoval_BlockedIfNodesetMaySpanTooFewZones(t *testing.T) {
 	if got := removal.Blockers[0].Message; !strings.Contains(got, want) {
 		t.Errorf("the blocker is %q, want it to contain %q", got, want)
 	}
+}
+
+// N4 is drained, and its removal is safe unless the change casts doubt on the evidence.
+func TestRemoval_IsNotSafeWithDoubtfulEvidence(t *testing.T) {
+	t.Run("epoch metadata without replica sets", func(t *testing.T) {
+		s := drainedCluster().Capture(t)
+		s.Epochs[0].Current = nil
+		if got := removalOf(t, s, 4); got.Verdict == removable.RemovalSafe {
+			t.Error("removing N4 is safe, want any other verdict")
+		}
+	})
+	t.Run("documents of two clusters", func(t *testing.T) {
+		files := drainedCluster().Files()
+		const settings = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"cluster-name","value":"another"}]`
+		files["sql-config.json"] = &fstest.MapFile{Data: []byte(settings)}
+		s, err := load.ReadFS("mixed", files, slices.Sorted(maps.Keys(files))...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := removable.NewRemovalReport("", s, rules.All(), []string{"N4"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.Nodes[0].Verdict == removable.RemovalSafe {
+			t.Error("removing N4 is safe, want any other verdict")
+		}
+		if want := "two clusters"; !strings.Contains(fmt.Sprint(got.Undecided), want) {
+			t.Errorf("Undecided = %+v, want a reason with %q", got.Undecided, want)
+		}
+	})
 }

@@ -1,4 +1,4 @@
-package whatif
+package removable
 
 import (
 	"slices"
@@ -90,7 +90,10 @@ type NodeRemoval struct {
 const maxListedLoglets = 8
 
 // NewRemovalReport evaluates the removal of the selected nodes, or, if selectors is empty, of each
-// node that is configured or still needed. The parameters and errors are those of NewWhatIf.
+// node that is configured or still needed. checks are the rules that are run to find obstacles to a
+// stop. version is the version of restate-lint, for the report header.
+//
+// The selectors and the errors are those of diagnosis.ResolveNodeSelectors.
 func NewRemovalReport(
 	version string, capture *evidence.Capture, checks []*lint.Rule, selectors []string,
 ) (*RemovalReport, error) {

@@ -1,4 +1,4 @@
-package whatif_test
+package removable_test
 
 import (
 	"io/fs"
@@ -12,8 +12,9 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/gates/whatif"
+	"restate-lint/analyze/gates/removable"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 )
 
@@ -28,8 +29,12 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 		standby = regexp.MustCompile(`(?m)^ (N\d+)\S* .* Standby `)
 		change  = regexp.MustCompile(`metadata-server (remove|add)-node (N[\dN,]+)`)
 	)
+	samples, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	asked := 0
-	for _, sample := range realCapturePaths(t) {
+	for _, sample := range samples {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)
@@ -55,7 +60,7 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 			votes[silent.String()] = false
 		}
 		for node := range votes {
-			report, err := whatif.NewRemovalReport("", s, rules.All(), []string{node})
+			report, err := removable.NewRemovalReport("", s, rules.All(), []string{node})
 			if err != nil {
 				continue // the capture lacks a document
 			}
