@@ -25,7 +25,8 @@
 // Start with diagnosis.go. [Check] assesses the cluster once, and passes that status to the engine
 // as its model of the cluster (model.go, pass.go). The model links findings to their causes
 // (causes.go). The faults and findings then become goals for the planner (plan.go), a verdict
-// (verdict.go) and an outcome (decide.go). The files print*.go and json.go present the [Result].
+// (verdict.go, which builds on verdict_status.go) and an outcome (decide.go). The files print*.go
+// and json.go present the [Result].
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package diagnosis

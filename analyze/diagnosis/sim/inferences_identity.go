@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -192,19 +191,6 @@ func (n *Node) isShownRunningBy(observation evidence.Observation) bool {
 	}
 	reachedByClient := observation.FromClient && observation.Direct && observation.State != evidence.Offline
 	return reachedByClient && !n.HasRole(cluster.RoleAdmin)
-}
-
-// hasLoggedClockOffset reports whether a captured server log shows that the clock of a node is
-// ahead of a peer's, or behind it.
-func (e *ClusterEvidence) hasLoggedClockOffset(id cluster.NodeID) bool {
-	return slices.ContainsFunc(e.Capture.ServerLogs, func(log *serverlog.Log) bool {
-		return slices.ContainsFunc(log.Messages, func(m serverlog.Message) bool {
-			if m.Kind != serverlog.PeerClockAhead {
-				return false
-			}
-			return m.Peer.ID == id || m.Process.Node.ID == id
-		})
-	})
 }
 
 // A crash loop is suspected if a node has at least crashLoopMinRestarts more generations than its

@@ -167,3 +167,26 @@ func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
 		t.Errorf("counting proved redundancy %d times, and failed to %d times; want many of each", proven, unproven)
 	}
 }
+
+// A log server that has sealed the open segment, or a sequencer in backoff, can stop a log that has
+// spare log servers.
+func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
+	c := testcluster.Cluster{Nodes: 5, Logs: 1, Segments: 1}
+	for name, disturb := range map[string]func(*ClusterEvidence){
+		"undisturbed": func(*ClusterEvidence) {},
+		"sealed":      func(e *ClusterEvidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
+		"backoff":     func(e *ClusterEvidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			e := NewEvidence(s)
+			disturb(e)
+			if got, wantAny := e.Scenarios().ToleratedFailures(0), name == "undisturbed"; (got > 0) != wantAny {
+				t.Errorf("ToleratedFailures(log 0) = %d, want more than 0: %t", got, wantAny)
+			}
+		})
+	}
+}

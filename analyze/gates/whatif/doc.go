@@ -4,7 +4,8 @@
 // the cluster model of packages sim and health.
 //
 // Read whatif.go first: it assesses the capture with and without the selected nodes. The reports
-// contain the results as data, and the files print*.go format them.
+// contain the results as data, and print_stop.go, print_survey.go and print_replication.go format
+// them.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package whatif
