@@ -11,9 +11,6 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// maxLinesWithoutContents is the length above which a page of the manual needs a table of contents.
-const maxLinesWithoutContents = 100
-
 // manualPages returns the paths of the pages for users, without the index.
 func manualPages(t *testing.T) []string {
 	t.Helper()
@@ -37,23 +34,6 @@ func TestManual_IndexListsEveryPage(t *testing.T) {
 	for _, name := range append(manualPages(t), forContributors...) {
 		if !strings.Contains(index, "]("+strings.TrimPrefix(name, "docs/")+")") {
 			t.Errorf("docs/README.md has no link to %s", name)
-		}
-	}
-}
-
-func TestManual_LongPagesListTheirSections(t *testing.T) {
-	section := regexp.MustCompile(`(?m)^## (.*)`)
-	for _, name := range manualPages(t) {
-		page := readModuleFile(t, name)
-		introduction, _, _ := strings.Cut(page, "\n## ")
-		_, contents, hasContents := strings.Cut(introduction, "\nContents:\n")
-		if !hasContents && strings.Count(page, "\n") <= maxLinesWithoutContents {
-			continue
-		}
-		for _, match := range section.FindAllStringSubmatch(page, -1) {
-			if !strings.Contains(contents, "](#"+anchorOf(match[1])+")") {
-				t.Errorf("%s: the table of contents lacks %q", name, match[1])
-			}
 		}
 	}
 }

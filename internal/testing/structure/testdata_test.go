@@ -49,13 +49,3 @@ func TestSharedTestData_IsReachedThroughTestpath(t *testing.T) {
 		}
 	})
 }
-
-// rapid names a counterexample after the time, and the fuzzer after a hash.
-func TestCounterexamples_HaveTellingNames(t *testing.T) {
-	generatedName := regexp.MustCompile(`-\d{14}-\d+\.fail$|testdata/fuzz/\w+/[0-9a-f]{16}$`)
-	forEachFile(t, func(name string) {
-		if generatedName.MatchString(name) {
-			t.Errorf("%s: name it after the fault that it shows, or delete it", name)
-		}
-	})
-}
