@@ -79,10 +79,10 @@ const isChecked outcome.Cause = ""
 
 // Each row edits a capture that has the nodes configuration and the log metadata. Damaged or
 // ambiguous input is Unreadable, and a document that may omit nodes or logs is a FailedExport. A
-// defect that can hide neither a node nor a nodeset leaves the capture checked. Each partition has a
+// mistake that can hide neither a node nor a nodeset leaves the capture checked. Each partition has a
 // log, so the list of logs may be empty only if there are no partitions. Rows are grouped by the
 // wanted cause, which is the same for WhyClusterUnchecked.
-func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
+func TestWhyUnchecked_ClassifiesMistakesOfBothDocuments(t *testing.T) {
 	// withFile replaces the capture by one whose only file has the given text.
 	withFile := func(content string) edit {
 		return func(s *snapshots.Snapshot) {
@@ -197,7 +197,7 @@ func TestWhyUnchecked_AcceptsPastedNodesetOrSettingsExceptForWholeCluster(t *tes
 	}
 }
 
-// Each capture has pasted output or settings in place of the log metadata, with one defect that
+// Each capture has pasted output or settings in place of the log metadata, with one mistake that
 // prevents the check. WhyClusterUnchecked gives the same cause. withPasted adds the given nodeset,
 // and a table of nodes that lists only N1.
 func TestWhyUnchecked_RejectsInsufficientPastedOutputOrSettings(t *testing.T) {

@@ -78,7 +78,7 @@ func (c *Comparison) WithholdReason() {
 	}
 	kept := &analyze.Unchecked{Cause: u.Cause, Reason: string(u.Cause) + ", " + detailsWithheld}
 	kept.Mistakes = reworded(u.Mistakes, func(g documents.Gap) string {
-		return cmp.Or(wording.If(g.Flaw == documents.CutOff, "the file is cut off"), detailsWithheld)
+		return cmp.Or(wording.If(g.Mistake == documents.CutOff, "the file is cut off"), detailsWithheld)
 	})
 	if len(kept.Mistakes) > 0 {
 		kept.Reason = kept.Mistakes[0].String()

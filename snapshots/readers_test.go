@@ -55,9 +55,9 @@ func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 	}
 }
 
-// The defects of the nodes configuration and of the partition table are recorded, but the log
+// The mistakes of the nodes configuration and of the partition table are recorded, but the log
 // metadata in the same capture stays exact and complete.
-func TestRead_DefectsAffectOnlyTheirDocument(t *testing.T) {
+func TestRead_MistakesAffectOnlyTheirDocument(t *testing.T) {
 	const truncatedNodesWithDuplicate = `{"version":1,"cluster_name":"c","nodes":[[1,"Tombstone"],[1,"Tombstone"]],`
 	const roundedPartitions = `{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":{"start":0,"end":1e18}}]]}`
 	intactLogs := logsJSON(localSegment)

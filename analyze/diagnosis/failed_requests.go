@@ -27,7 +27,7 @@ func (m model) WhyUnanswered(kind documents.Kind) string {
 }
 
 // ListGaps returns the gaps of the capture, followed by one for each failed request that has none.
-func ListGaps(status *health.Status) []analyze.ListedGap {
+func ListGaps(status *health.Status) []documents.Gap {
 	capture := status.Evidence().Capture
 	gaps := analyze.ListGaps(capture.Snapshot)
 	for i := range status.FailedRequests {
@@ -37,8 +37,8 @@ func ListGaps(status *health.Status) []analyze.ListedGap {
 			continue
 		}
 		cause := failed.Error + wording.If(failed.IsErrorTruncated, "…")
-		gaps = append(gaps, analyze.ListedGap{
-			Kind: string(failed.Kind()), Source: capture.Record.Source.Name, Cause: documents.FailedRequest,
+		gaps = append(gaps, documents.Gap{
+			Key: string(failed.Kind()), Source: capture.Record.Source.Name, Cause: documents.FailedRequest,
 			Reason: wording.JoinNonEmpty(": ", failed.Describe(), cause), NamesRequest: true,
 		})
 	}
@@ -55,7 +55,7 @@ func hasGap(capture *evidence.Capture, failed *health.LostEvidence) bool {
 }
 
 // AddFailedRequests adds a line for each of gaps that names a failed request, unless headline does.
-func AddFailedRequests(p *page.Page, gaps []analyze.ListedGap, headline string) {
+func AddFailedRequests(p *page.Page, gaps []documents.Gap, headline string) {
 	for _, gap := range gaps {
 		if failure, _, _ := strings.Cut(gap.Reason, ": "); gap.NamesRequest && !strings.Contains(headline, failure) {
 			p.AddLine(wording.Capitalize(gap.Reason))

@@ -55,7 +55,7 @@ func (a Answer) WriteJSON(w io.Writer) error {
 
 // ToPage builds the page of the answer.
 func (a Answer) ToPage(t Options) *Page {
-	p := &Page{Options: t, CaptureDir: t.ShownDir(a.Dir)}
+	p := &Page{Options: t, CaptureDir: t.ReachableDir(a.Dir)}
 	a.BuildPage(p)
 	if a.Outcome.State == outcome.NotChecked { // the headline states the other outcomes
 		p.AddOutcome(a.Outcome.In(p.CaptureDir))

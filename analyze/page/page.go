@@ -67,7 +67,7 @@ type Page struct {
 	// has no source excerpts and a limited number of problems.
 	IsComment bool
 	// CaptureDir is the directory of the capture that the page describes, for the positions of its
-	// mistakes. It is a result of Options.ShownDir.
+	// mistakes. It is a result of Options.ReachableDir.
 	CaptureDir string
 	// RefersToAll is set by ReferToAll.
 	RefersToAll bool
@@ -83,9 +83,9 @@ func (p *Page) ReferToAll(inTerminal any, onWebPage string) RichText {
 	return Join(inTerminal)
 }
 
-// ShownDir returns dir, the directory of a capture, if positions should begin with it. It returns ""
-// if dir lies outside the working directory and o.IsReadLocally is not set.
-func (o Options) ShownDir(dir string) string {
+// ReachableDir returns dir, the directory of a capture, if positions should begin with it. It
+// returns "" if dir lies outside the working directory and o.IsReadLocally is not set.
+func (o Options) ReachableDir(dir string) string {
 	return wording.If(o.IsReadLocally || filepath.IsLocal(dir), dir)
 }
 

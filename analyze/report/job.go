@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -28,11 +29,12 @@ func (t *Tally) WithConfigFailure() *Tally {
 		return t
 	}
 	messages := lists.Map(t.ConfigErrors, func(e ConfigError) string { return e.Message })
+	reason := wording.If(t.Captures == 0, "nothing was checked, because ") + "the configuration has a mistake: " +
+		strings.Join(messages, "; ")
 	failed := *t
 	failed.Failures = append(slices.Clip(t.Failures), analyze.CaptureFailure{
-		Capture: cmp.Or(t.ConfigErrors[0].Pos.File, "configuration"),
-		Reason: wording.If(t.Captures == 0, "nothing was checked, because ") + "the configuration has a mistake: " +
-			strings.Join(messages, "; "),
+		Capture:   cmp.Or(t.ConfigErrors[0].Pos.File, "configuration"),
+		Unchecked: *analyze.NotChecked(outcome.Unreadable, reason),
 	})
 	return &failed
 }

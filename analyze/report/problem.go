@@ -160,7 +160,7 @@ func (p *ProblemList) formatPos(at *text.Position) string {
 // analyze.Location.Dir) in front of the file name, so that the reader can open the file. It leaves
 // out a directory that lies outside the working directory, unless options.IsReadLocally is set.
 func FormatPosIn(options page.Options, dir string, at *text.Position) string {
-	return FormatPos(new(at.In(options.ShownDir(dir))))
+	return FormatPos(new(at.In(options.ReachableDir(dir))))
 }
 
 // OwnSteps returns the remediation steps that a report prints directly below the problem, because

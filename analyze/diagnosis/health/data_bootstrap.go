@@ -68,8 +68,8 @@ func (st *Status) bootstrapSource(
 	facts := st.evidence
 	// Restate prefers a snapshot even if the log is complete.
 	if latest := facts.Capture.Repository.Get(partition.ID); latest != nil {
-		if flaw := integrity.FindSnapshotDefect(facts.Capture, latest); flaw != "" {
-			return FromNothing, message.New("the newest snapshot {}", flaw)
+		if defect := integrity.FindSnapshotDefect(facts.Capture, latest); defect != "" {
+			return FromNothing, message.New("the newest snapshot {}", defect)
 		}
 	}
 	state := facts.PartitionState(partition.ID)

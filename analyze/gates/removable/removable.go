@@ -58,7 +58,7 @@ type RemovalReport struct {
 	// Undecided lists the checks that lacked evidence. If there are any, no registered node is
 	// RemovalSafe.
 	Undecided analyze.UndecidedParts `json:"undecided"`
-	Gaps      []analyze.ListedGap    `json:"gaps"`
+	Gaps      []documents.Gap        `json:"gaps"`
 
 	lacksOnlyLiveState bool // Undecided has only the entry of requireLiveState
 }

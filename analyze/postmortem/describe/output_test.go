@@ -184,9 +184,9 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 	node.StorageState, node.WorkerState, node.MetadataState = hostile, hostile, hostile
 	node.Roles, node.Release = []cluster.Role{hostile}, cluster.Release{Major: 1, Pre: hostile}
 	member.Name, member.Label, member.Location = hostile, hostile, cluster.Location{Region: hostile}
-	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostile, hostile
-	d.Log.Chain[0].Defect = hostile
-	d.Loglet.Defect, d.Loglet.Replication = hostile, hostile
+	d.Logs[0].Tail.WhyUndecoded, d.Logs[0].Tail.Replication = hostile, hostile
+	d.Log.Chain[0].WhyUndecoded = hostile
+	d.Loglet.WhyUndecoded, d.Loglet.Replication = hostile, hostile
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
 	member.IsOrdinary, d.Partitions[0].ReplicaSet[0].IsOrdinary = false, false
 	var text, json bytes.Buffer

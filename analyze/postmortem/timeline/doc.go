@@ -52,7 +52,7 @@
 //
 // Stage 1, logs_*: indexLogs sorts the messages by time, kind, partition and node, and finds the
 // restores that they show. After stage 4, collectEvents lists each [Event] of the logs, and
-// collectDefects the ways in which the logs are incomplete.
+// collectCaveats the ways in which the logs are incomplete.
 //
 // Stage 2, captures_*: readHistory checks the captures in order, compares neighbours with package
 // statediff, and follows each error through an [ErrorPeriod] to its [Ending].

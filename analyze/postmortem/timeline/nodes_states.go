@@ -322,7 +322,7 @@ func (ns *nodeStates) findLostDisks(intact []Window) []Incident {
 
 // A clusterView combines all that is known about the nodes: their downtimes, how far the logs cover
 // them, and when they certainly did not work. The stoppages, the outages of partitions, the events
-// and the defects of the logs are derived from it.
+// and the caveats on the logs are derived from it.
 type clusterView struct {
 	*nodeStates
 	coverage

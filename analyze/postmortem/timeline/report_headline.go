@@ -244,14 +244,14 @@ func (t *Timeline) partitionCount(at Time) int {
 }
 
 // wouldShowOutagesSince reports whether the server logs would reveal any outage between the given
-// time and t.To. They must show the leaders of all partitions, and contain neither a defect nor an
+// time and t.To. They must show the leaders of all partitions, and contain neither a caveat nor an
 // unknown state in that time.
 func (t *Timeline) wouldShowOutagesSince(since Time) bool {
 	span := Interval{From: since, To: max(since, t.To)}
-	applies := func(d defect) bool {
-		return slices.ContainsFunc(d.instances, func(i defectInstance) bool { return i.span.overlaps(span) })
+	applies := func(d caveat) bool {
+		return slices.ContainsFunc(d.instances, func(i caveatInstance) bool { return i.span.overlaps(span) })
 	}
-	return t.logged.logsCoverStart && !t.logged.beginsMidRun && !slices.ContainsFunc(t.logged.defects, applies) &&
+	return t.logged.logsCoverStart && !t.logged.beginsMidRun && !slices.ContainsFunc(t.logged.caveats, applies) &&
 		lists.All(t.Partitions, func(p Partition) bool { return firstOverlap(p.Unknown, span) == nil })
 }
 

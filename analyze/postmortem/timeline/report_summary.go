@@ -440,16 +440,16 @@ func (t *Timeline) describePossibleCopy() string {
 	return wording.If(id != 0, "Two logs show "+id.String()+" running at the same time."+caveat+"logs of each separately.")
 }
 
-// findCaveats returns the sentences for t.Caveats. There is one for each defect of the server logs
+// findCaveats returns the sentences for t.Caveats. There is one for each caveat on the server logs
 // within selection. Another lists times in which the state of partitions is unknown, unless the
 // given incidents explain them. If the selected time begins before the server logs do, a last
 // sentence warns that earlier events are missing.
 func (t *Timeline) findCaveats(incidents []*Incident, selection Selection) []string {
 	caveats := []string{}
-	for _, d := range t.logged.defects {
-		selected := lists.Filter(d.instances, func(i defectInstance) bool { return i.span.overlaps(selection.span()) })
+	for _, d := range t.logged.caveats {
+		selected := lists.Filter(d.instances, func(i caveatInstance) bool { return i.span.overlaps(selection.span()) })
 		if len(selected) > 0 {
-			labels := lists.Map(selected, func(i defectInstance) string { return i.label })
+			labels := lists.Map(selected, func(i caveatInstance) string { return i.label })
 			caveats = append(caveats, d.describe(labels))
 		}
 	}

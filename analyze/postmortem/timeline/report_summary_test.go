@@ -109,14 +109,14 @@ func withOutages(outages ...Interval) *Timeline {
 }
 
 func TestSummarize_ClaimsAvailabilityOnlyWithCompleteLogs(t *testing.T) {
-	always := defect{instances: []defectInstance{{}}}
+	always := caveat{instances: []caveatInstance{{}}}
 	for name, test := range map[string]struct {
 		change func(*Timeline)
 		want   bool
 	}{
 		"complete logs":     {func(*Timeline) {}, true},
 		"a log begins late": {func(t *Timeline) { t.logged.logsCoverStart = false }, false},
-		"a caveat":          {func(t *Timeline) { t.logged.defects = []defect{always} }, false},
+		"a caveat":          {func(t *Timeline) { t.logged.caveats = []caveat{always} }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			recovered, quiet := withOutages(Interval{From: minute, To: 2 * minute}), withOutages(Interval{})

@@ -63,7 +63,7 @@ func newFleetRow(options page.Options, result *diagnosis.Result) fleetRow {
 		isRead:           true,
 		isRiskSuppressed: result.IsDataRiskSuppressed,
 		severity:         result.Verdict.Severity,
-		cause:            describeCause(result, result.ShownDir(options)),
+		cause:            describeCause(result, result.FilePrefix(options)),
 	}
 	if result.Snapshot != nil {
 		row.stamp = statediff.StampOf(string(result.Name), result.Snapshot)
@@ -114,7 +114,7 @@ func describeCause(result *diagnosis.Result, dir string) string {
 
 // newFailureRow returns the row of an input on which no rule was run.
 func newFailureRow(f analyze.CaptureFailure) fleetRow {
-	shown := f.Outcome().In(page.Options{}.ShownDir(f.Location.Dir))
+	shown := f.Outcome().In(page.Options{}.ReachableDir(f.Location.Dir))
 	return fleetRow{name: f.Capture.String(), outcome: f.Outcome(), cause: shown.String()}
 }
 

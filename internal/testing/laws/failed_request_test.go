@@ -111,7 +111,7 @@ func compareWithFailure(t *testing.T, before *diagnosis.Result, failure failedCa
 }
 
 func namesFailure(result *diagnosis.Result) bool {
-	isFailure := func(gap analyze.ListedGap) bool {
+	isFailure := func(gap documents.Gap) bool {
 		return gap.Cause == documents.StoreUnresponsive || gap.Cause == documents.FailedRequest ||
 			strings.HasPrefix(gap.Reason, evidence.ReasonUncopiedConfig)
 	}

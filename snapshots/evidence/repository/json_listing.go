@@ -138,18 +138,18 @@ func (l *jsonListing) readObject(outermost bool) error {
 	if err != nil {
 		return err
 	}
-	if entry.defect == nil && entry.name != "" && !entry.isDir {
+	if entry.listingErr == nil && entry.name != "" && !entry.isDir {
 		l.visit(entry.name, entry.size)
 	}
-	return entry.defect
+	return entry.listingErr
 }
 
 // A listingEntry is one object of a listing in JSON.
 type listingEntry struct {
-	name   string
-	size   *uint64 // in bytes; nil if not shown
-	isDir  bool
-	defect error // why the whole listing is unreliable, or nil
+	name       string
+	size       *uint64 // in bytes; nil if not shown
+	isDir      bool
+	listingErr error // why the whole listing is unreliable, or nil
 }
 
 // setField applies a JSON field, under the name that any of the supported tools gives it.
@@ -165,13 +165,13 @@ func (e *listingEntry) setField(field string, value gjson.Result) {
 		e.isDir = e.isDir || value.Type == gjson.True || value.Str == "folder" || value.Str == "directory"
 	case "istruncated", "nexttoken", "nextcontinuationtoken":
 		if value.Type == gjson.True || value.Str != "" {
-			e.defect = errPartialListing
+			e.listingErr = errPartialListing
 		}
 	case "isdeletemarker":
 		if value.Type == gjson.True {
-			e.defect = errVersionListing
+			e.listingErr = errVersionListing
 		}
 	case "error":
-		e.defect = errFailedListing
+		e.listingErr = errFailedListing
 	}
 }

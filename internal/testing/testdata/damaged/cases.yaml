@@ -43,7 +43,7 @@
     captures.0.health.service: outage
     'captures.0.findings.#.rule': [log-server-data-loss, partition-not-working]
 
-# Two defects: the member is still found, and the report names the file and the expected form.
+# Two mistakes: the member is still found, and the report names the file and the expected form.
 - run: check ../../../../snapshots/examples/removed-node/after
   edit:
     - {files: nodes_config.json, replace: '"name": "n3",', with: ''}
@@ -259,7 +259,7 @@
   says: ['OUTAGE']
   never: ['metadata-quorum']
 
-# The defect precedes the numbers that the same edit rounded.
+# The mistake precedes the numbers that the same edit rounded.
 - run: check ../../../../snapshots/examples/removed-node/before
   edit: [{files: nodes_config.json, replace: '\d{18,}', with: '647613930453073900'},
     {files: nodes_config.json, replace: '"roles"', with: '"role"'}]

@@ -65,7 +65,7 @@
   says: ['reconfigure.*--replication\s+3']
 
 # N4 was removed on 1.3.2. Four sealed segments named it through all upgrades, until the trim on 1.8.1.
-# No real release writes a form that counts as a defect.
+# No real release writes a form that counts as a mistake.
 - run: check removed-on-1.3-then-upgraded/1.3.2.tar.gz
   exit: [1]
   says: ['N4', 'nodeset-removed-node', '0_3', '0_4', '1_0', '1_1']

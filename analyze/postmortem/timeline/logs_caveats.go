@@ -10,63 +10,63 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A defect is one way in which the server logs are incomplete, such as missing lines, with all its
-// occurrences. Each defect becomes one of Timeline.Caveats.
-type defect struct {
-	instances []defectInstance
+// A caveat is one way in which the server logs are incomplete, such as missing lines, with all its
+// occurrences. Each becomes a sentence in Timeline.Caveats.
+type caveat struct {
+	instances []caveatInstance
 	// describe returns the text of the caveat, given the labels of one or more instances.
 	describe func(labels []string) string
 }
 
-// A defectInstance is one occurrence of a defect: the affected time, and its description for the
-// caveat.
-type defectInstance struct {
-	span  Interval // zero if the defect affects all times
+// A caveatInstance is one occurrence of a caveat: the affected time, and its description for the
+// sentence.
+type caveatInstance struct {
+	span  Interval // zero if the caveat affects all times
 	label string
 }
 
-// logDefects lists the nodes whose logs are incomplete, by kind of defect. Each entry is the name
-// of a node, with the times if the defect has any.
-type logDefects struct {
+// logCaveats lists the nodes whose logs are incomplete, by kind of caveat. Each entry is the name
+// of a node, with the times if the caveat has any.
+type logCaveats struct {
 	goneBy                                       Time // when the last of the nodes in gone left the cluster
 	missing, gone, withoutWarnings, wholeSeconds []string
-	late, gaps, early                            []defectInstance
+	late, gaps, early                            []caveatInstance
 }
 
-func (cv *clusterView) findLogDefects(logs []*serverlog.Log, span Window) (defects logDefects) {
+func (cv *clusterView) findLogCaveats(logs []*serverlog.Log, span Window) (caveats logCaveats) {
 	hasWarnings := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
 	for _, node := range cv.sortedNodes {
 		name := node.labelAt(endOfTime)
 		suffix := func(at Time) string { return " (" + node.labelAt(at) + ")" }
 		if cv.goneBy[node.ID] != 0 {
-			defects.gone = append(defects.gone, name)
-			defects.goneBy = max(defects.goneBy, cv.goneBy[node.ID])
+			caveats.gone = append(caveats.gone, name)
+			caveats.goneBy = max(caveats.goneBy, cv.goneBy[node.ID])
 		} else if !node.HasLog {
-			defects.missing = append(defects.missing, name)
+			caveats.missing = append(caveats.missing, name)
 		} else if !node.processes[0].HasStart || node.logCoverageStart() > cv.logs.from+timeTolerance {
 			before := Interval{To: node.logCoverageStart()}
 			label := formatTimeIn(span, before.To) + suffix(before.To)
-			defects.late = append(defects.late, defectInstance{span: before, label: label})
+			caveats.late = append(caveats.late, caveatInstance{span: before, label: label})
 		}
 		for _, gap := range node.logGaps {
 			if gap.To == 0 {
 				label := formatTimeIn(span, gap.From) + suffix(gap.From)
-				defects.early = append(defects.early, defectInstance{span: gap, label: label})
+				caveats.early = append(caveats.early, caveatInstance{span: gap, label: label})
 			} else {
 				label := formatTimeIn(span, gap.From) + " and " + formatTimeIn(span, gap.To) + suffix(gap.From)
-				defects.gaps = append(defects.gaps, defectInstance{span: gap, label: label})
+				caveats.gaps = append(caveats.gaps, caveatInstance{span: gap, label: label})
 			}
 		}
 		// A node without peers logs no warning, not even when it starts after a crash.
 		isCalm := len(cv.sortedNodes) == 1 || hasWarnings && !cv.hadReasonToWarn(node)
 		if node.warnings == 0 && node.lines >= minLinesToExpectWarning && !isCalm {
-			defects.withoutWarnings = append(defects.withoutWarnings, name)
+			caveats.withoutWarnings = append(caveats.withoutWarnings, name)
 		}
 		if !node.hasSubsecondTimes && node.lines >= minLinesToExpectWarning {
-			defects.wholeSeconds = append(defects.wholeSeconds, name)
+			caveats.wholeSeconds = append(caveats.wholeSeconds, name)
 		}
 	}
-	return defects
+	return caveats
 }
 
 // hadReasonToWarn reports whether the log of n can be expected to contain a warning, because some
@@ -81,10 +81,10 @@ func (cv *clusterView) hadReasonToWarn(n *nodeHistory) bool {
 	})
 }
 
-// missingLines returns three defects: for the logs that lack lines in the middle, for those that
+// missingLines returns three caveats: for the logs that lack lines in the middle, for those that
 // end early, and for those that begin late.
-func (d logDefects) missingLines() []defect {
-	return []defect{
+func (d logCaveats) missingLines() []caveat {
+	return []caveat{
 		{instances: d.gaps, describe: func(gaps []string) string {
 			return "Log lines are missing between " + wording.JoinAnd(gaps) + mayMiss
 		}},
@@ -98,14 +98,14 @@ func (d logDefects) missingLines() []defect {
 	}
 }
 
-// collectDefects returns each way in which the logs are incomplete. span is the time of the whole
+// collectCaveats returns each way in which the logs are incomplete. span is the time of the whole
 // input, which decides whether a time is printed with its date.
-func (cv *clusterView) collectDefects(logs []*serverlog.Log, span Window) []defect {
-	defects := cv.findLogDefects(logs, span)
-	all := defects.missingLines()
+func (cv *clusterView) collectCaveats(logs []*serverlog.Log, span Window) []caveat {
+	caveats := cv.findLogCaveats(logs, span)
+	all := caveats.missingLines()
 	addUntil := func(until Time, parts ...string) {
-		instance := defectInstance{span: Interval{To: until}, label: strings.Join(parts, "")}
-		all = append(all, defect{instances: []defectInstance{instance}, describe: firstLabel})
+		instance := caveatInstance{span: Interval{To: until}, label: strings.Join(parts, "")}
+		all = append(all, caveat{instances: []caveatInstance{instance}, describe: firstLabel})
 	}
 	add := func(parts ...string) { addUntil(0, parts...) }
 	if slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved }) {
@@ -120,15 +120,15 @@ func (cv *clusterView) collectDefects(logs []*serverlog.Log, span Window) []defe
 			" Restate logs starts, stops and leaders at the log level info, on standard output.",
 			" Check the setting log-filter, and that standard output was saved.")
 	}
-	if cv.logs.unidentified.count == 0 && len(defects.missing) > 0 {
-		add(wording.ListWithVerb(defects.missing,
+	if cv.logs.unidentified.count == 0 && len(caveats.missing) > 0 {
+		add(wording.ListWithVerb(caveats.missing,
 			"has no log in the input: the state of the partitions that it led is unknown.",
 			"have no logs in the input: the state of the partitions that they led is unknown."))
 	}
-	if cv.logs.unidentified.count == 0 && len(defects.gone) > 0 {
-		addUntil(defects.goneBy, wording.ListWithVerb(defects.gone,
+	if cv.logs.unidentified.count == 0 && len(caveats.gone) > 0 {
+		addUntil(caveats.goneBy, wording.ListWithVerb(caveats.gone,
 			"has no log in the input, but was", "have no logs in the input, but were"),
-			" gone by ", formatTimeIn(span, defects.goneBy), ": earlier outages may be missing.")
+			" gone by ", formatTimeIn(span, caveats.goneBy), ": earlier outages may be missing.")
 	}
 	if cv.logs.droppedBefore != 0 {
 		add("There are too many events. Events before ", cv.logs.droppedBefore.UTC().Format(time.DateTime),
@@ -140,11 +140,11 @@ func (cv *clusterView) collectDefects(logs []*serverlog.Log, span Window) []defe
 	logsHave := func(names []string) string {
 		return wording.Plural(len(names), "The log of ", "The logs of ") + wording.ListWithVerb(names, "has", "have")
 	}
-	if len(defects.wholeSeconds) > 0 {
-		add(logsHave(defects.wholeSeconds), " timestamps in whole seconds: outages under 3 s may be missing.")
+	if len(caveats.wholeSeconds) > 0 {
+		add(logsHave(caveats.wholeSeconds), " timestamps in whole seconds: outages under 3 s may be missing.")
 	}
-	if len(defects.withoutWarnings) > 0 {
-		add(logsHave(defects.withoutWarnings),
+	if len(caveats.withoutWarnings) > 0 {
+		add(logsHave(caveats.withoutWarnings),
 			" no warnings, as when log levels are stripped or standard error is not saved", mayMiss)
 	}
 	return append(all, cv.unexplainedSilences(span))
@@ -155,16 +155,16 @@ func firstLabel(labels []string) string { return labels[0] }
 // mayMiss is appended to a caveat if the missing evidence could have shown an outage.
 const mayMiss = ": outages may be missing."
 
-// unexplainedSilences returns a defect for the times in which a node received no gossip from a
+// unexplainedSilences returns a caveat for the times in which a node received no gossip from a
 // peer, although neither of them is known to have been down.
-func (cv *clusterView) unexplainedSilences(span Window) defect {
-	d := defect{describe: firstLabel}
+func (cv *clusterView) unexplainedSilences(span Window) caveat {
+	d := caveat{describe: firstLabel}
 	for _, died := range cv.doubtfulDeaths {
 		writer, peer := cv.node(died.Process.Node.ID), cv.node(died.Peer.ID)
 		if writer.isDown(died.Time, timeTolerance) || peer.isDown(died.Time, 0) {
 			continue
 		}
-		d.instances = append(d.instances, defectInstance{
+		d.instances = append(d.instances, caveatInstance{
 			span: Interval{From: died.Time - died.Duration}, // the peer may have stayed down
 			label: fmt.Sprintf("The logs do not show why a node received no gossip for %s until %s%s",
 				wording.Duration(died.Duration), formatTimeIn(span, died.Time), mayMiss),
@@ -174,7 +174,7 @@ func (cv *clusterView) unexplainedSilences(span Window) defect {
 }
 
 // unexplainedUnknowns returns the intervals in which the state of a partition is unknown although
-// the server logs are complete. No defect covers these intervals, so they need a caveat of their
+// the server logs are complete. No other caveat covers these intervals, so they need one of their
 // own.
 func (cv *clusterView) unexplainedUnknowns(partitions []Partition) (unexplained []unavailability) {
 	for _, p := range partitions {
