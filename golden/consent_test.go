@@ -167,8 +167,8 @@ func TestConsentReasons_NoHiddenErrorPassesWithoutConsent(t *testing.T) {
 	})
 }
 
-// Earlier versions could accept the facts of a change without its findings, or the reverse. Such a
-// file must still reveal that N4 is back in service without its records.
+// A stored file can have the facts of a change without its findings, or the reverse. Such a file
+// must still reveal that N4 is back in service without its records.
 func TestCompare_HalfAcceptedFileKeepsHiddenError(t *testing.T) {
 	for name, test := range map[string]struct {
 		facts, findings string // the steps after which these parts of the file were accepted

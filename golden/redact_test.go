@@ -313,7 +313,7 @@ func TestRedactions_NumberFingerprintsWithEqualHashes(t *testing.T) {
 func FuzzDecodeRedactions(f *testing.F) {
 	f.Add([]byte("redactions:\n  - match: 'n[0-9]+'\n    placeholder: '[node name]'\n    reason: internal\n"))
 	f.Add([]byte("redactions: []\n"))
-	f.Add([]byte("redactions: !00 00000")) // once made the YAML library panic
+	f.Add([]byte("redactions: !00 00000")) // makes the YAML library panic
 	f.Add([]byte("redactions: [&a {match: x}, *a]"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		r, err := golden.DecodeRedactions(text)

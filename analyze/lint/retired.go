@@ -2,8 +2,8 @@ package lint
 
 import "restate-lint/internal/wording"
 
-// A RetiredRule is a built-in rule that no longer exists. Golden files and suppressions that were
-// written for an older version of restate-lint may still refer to its id.
+// A RetiredRule is a built-in rule that no longer exists. Stored golden files and suppressions may
+// still refer to its id.
 type RetiredRule struct {
 	ID string
 	// Successors are the ids of the rules that replace the retired rule. If one of them is about

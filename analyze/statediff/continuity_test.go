@@ -58,7 +58,7 @@ func TestMayHaveDocument_PrefersListToFacts(t *testing.T) {
 	}
 }
 
-// A golden file of an earlier version can record that the member N2 is absent, without the error.
+// A partly accepted golden file can record that the member N2 is absent, without the error.
 func TestReplacedNodes_FindsReturnedIDWithoutItsError(t *testing.T) {
 	recorded := func(state *State) { state.Members.Generations = map[cluster.NodeID]uint32{2: 1} }
 	needed, trimmed := chainState(t, nil, segmentOn(5, 50, 1, 2)), chainState(t, nil, segmentOn(6, 60, 1))

@@ -26,7 +26,7 @@ func (state *State) TrimmedSegments() lint.Set {
 	case state.logs != nil:
 		return segmentsWhere(state.logs, noderefs.Trimmed)
 	}
-	// Older golden files have no mark for a trimmed segment, and store it as a note instead.
+	// A golden file without the mark "trimmed segment" stores such a segment as a note.
 	return state.AbsentMemberSegments().Filter(func(r lint.Range) bool {
 		return r.IsTrimmed || r.Severity == lint.Note
 	})

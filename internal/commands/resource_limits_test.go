@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// pathologicalCaptures returns captures that compress well and once caused minutes of run time,
-// gigabytes of allocations, or an exit code that depended on the format.
+// pathologicalCaptures returns captures that compress well and could cause minutes of run time,
+// gigabytes of allocations, or an exit code that depends on the format.
 func pathologicalCaptures() map[string]map[string]string {
 	const (
 		nodes   = `{"version":3,"cluster_name":"%s","name_lookup":{"n1":1},"nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"address":"http://n1:5122/","roles":["log-server","worker"],"log_server_config":{"storage_state":"%s"}}}]]}`

@@ -239,7 +239,7 @@ func (v *validator) checkRulePattern(pos Position, pattern string) {
 	}
 }
 
-// rejectProfiles adds a mistake if the file selects or defines a profile, as versions up to 0.6 could.
+// rejectProfiles adds a mistake if the file has the key "profile" or "profiles".
 func (v *validator) rejectProfiles() {
 	const message = "profiles were removed; delete %q, and use the flags --rule, --skip, --fail-on, --show " +
 		"and --require-complete instead"

@@ -38,8 +38,8 @@ type progressSample struct {
 	// backlogs contains an entry for each loglet and log server that has accepted more records than it
 	// has stored on disk.
 	backlogs map[logletCopy]backlog
-	// replicas holds the status of every replica. It is nil if the sample lists only leaders, as the
-	// samples of restate-lint 0.5 and older do.
+	// replicas holds the status of every replica. It is nil if the sample lists only leaders; see
+	// allReplicasQueryEnd.
 	replicas map[replicaID]replicaSample
 	// reporters is the set of the nodes that have an entry in replicas.
 	reporters map[cluster.NodeID]bool

@@ -22,7 +22,7 @@ const (
 var sampleQueryPattern = text.LazyRegexp(`SELECT '(N\d+)?' AS ` + sampledByColumn)
 
 // allReplicasQueryEnd is the suffix by which the query for a progress sample of all replicas is
-// recognized. The query of restate-lint 0.5 and older selects only the leaders.
+// recognized. A sample with any other query lists only the leaders.
 const allReplicasQueryEnd = "effective_mode FROM partition_state"
 
 // addSampleRow adds a row of a progress sample: either the status of a replica or the tail of a

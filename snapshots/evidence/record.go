@@ -155,7 +155,7 @@ func (rec *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *
 }
 
 // invalidTOMLPattern matches the capture script's error for a file that is not TOML, and captures the
-// node name in that file. Older scripts do not give that name.
+// node name in that file. The error need not have that name.
 var invalidTOMLPattern = text.LazyRegexp(`^invalid TOML(?: in line \d+)?(?: for the node (\S+))?`)
 
 // recordUncopiedConfig adds a gap if entry is a failed attempt to copy a server configuration
@@ -235,7 +235,7 @@ func (rec *CaptureRecord) extractObservations(
 		observations = append(observations, failedRequestObservation(at, id, problem))
 	} else if !request.Failed && probeKind == LinkProbe {
 		// An error that is truncated or has an unknown format may have named more nodes.
-		mayBeTruncated := len(problem) >= LegacyErrorLength && !entry.seconds.Exists()
+		mayBeTruncated := len(problem) >= UntimedErrorLength && !entry.seconds.Exists()
 		hasUnknownFormat := problem != "" && len(observations) == 0
 		observations = append(observations, Observation{
 			rowRef:   at,

@@ -148,9 +148,9 @@ const selectAllPrefix = "restatectl sql --json SELECT * FROM "
 // peers.
 var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `|reached_by)`)
 
-// LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
-// output. Their capture records are recognizable by the lack of request durations.
-const LegacyErrorLength = 250
+// UntimedErrorLength is the number of bytes to which restatectl's error output is truncated in a
+// capture record whose commands lack the field "seconds".
+const UntimedErrorLength = 250
 
 // parseCaptureRecord parses capture.json, and returns the liveness observations that its command
 // results imply. It returns nil if the text is not a capture record.
@@ -467,8 +467,8 @@ func (l outputList) add(entry *recordEntry) {
 // addIngressReads adds the file with the results of the ingress reads (see IngressRead) to l, if
 // the capture script saved that file. Call it after all commands have been added.
 //
-// wasSaved is the field has_ingress_reads of capture.json, which older scripts do not write. Those
-// scripts sent the reads only if they had captured the key ranges of the partitions, so in that
+// wasSaved is the field has_ingress_reads of capture.json. A record without that field lists the
+// reads only if the key ranges of the partitions were captured, so in that
 // case the file is assumed to be saved.
 func (l outputList) addIngressReads(wasSaved gjson.Result) {
 	succeeded := wasSaved.Bool()

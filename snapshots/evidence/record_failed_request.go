@@ -122,8 +122,8 @@ const maxProbedNodes = 100
 // although it normally probes every node.
 //
 // It returns nil if the record is nil or handwritten, or if the script reached its limit of
-// maxProbedNodes. It also returns nil for a record from an old script, which does not list the
-// addresses that the script was given.
+// maxProbedNodes. It also returns nil for a record that does not list the addresses that the
+// script was given.
 func (rec *CaptureRecord) UnaskedNodes(ids []cluster.NodeID) []cluster.NodeID {
 	if rec == nil || !rec.isFromScript || len(rec.Addresses) == 0 {
 		return nil

@@ -230,8 +230,8 @@ func TestStatusOutput_ParsesMetadataMembers(t *testing.T) {
 	}
 }
 
-// Older captures truncated error output to 250 bytes, so a node that the error does not name may
-// still have been unreachable.
+// A record without durations truncates errors to 250 bytes, so a node that the error does not name
+// may still have been unreachable.
 func TestObservations_TruncatedErrorDoesNotProveReachability(t *testing.T) {
 	const reaches = "sql --json SELECT 'N1' AS reached_by, count(*) FROM config"
 	stderr := strings.Repeat("WARNING (partial results): N2: External error: handshake failed: tcp connect error ", 4)

@@ -269,8 +269,8 @@ func Samples(first, second []int) Fact {
 	return func(d *draft) { d.files[samplesFile] = rows }
 }
 
-// LeaderSamples adds two measurements of the leader's applied LSN, as an older capture script took
-// them. Unlike Samples, it adds none for the followers.
+// LeaderSamples adds two measurements of the leader's applied LSN, in the format that lists only
+// leaders. Unlike Samples, it adds none for the followers.
 func LeaderSamples(first, second int) Fact {
 	return func(d *draft) { d.files[samplesFile] = []any{sampleRow(1, 1, first), sampleRow(2, 1, second)} }
 }

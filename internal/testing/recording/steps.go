@@ -51,7 +51,7 @@ func (s Step) Nodes() (ids []int) {
 }
 
 // questionPattern matches a "restate-lint removable" command at the end of a command line. It also
-// accepts "-" as the capture, because older recordings pipe the capture into the command.
+// accepts "-" as the capture, because some recordings pipe the capture into the command.
 var questionPattern = regexp.MustCompile(`restate-lint (removable \S+) (NEW-CAPTURE|-)$`)
 
 // Question returns the arguments of the restate-lint command with which the step asks for further
@@ -63,7 +63,7 @@ func (s Step) Question() []string {
 	return nil
 }
 
-// formerChecks are the passive actions that the catalog no longer has. An id stays here for as long as
+// formerChecks are passive actions that the catalog does not have. An id stays here for as long as
 // a recording has it.
 var formerChecks = []actions.Kind{"verify-logs-trimmed", "verify-nodes-online"}
 
@@ -82,7 +82,7 @@ func (s Step) CommandForAnyNode() string {
 	command, selectsNode := strings.CutPrefix(s.Command, actions.WithoutAddressVariable)
 	if selectsNode {
 		command, _, _ = strings.Cut(command, " --single-address ")
-	} else if s.Action == actions.RemoveNodes || s.Action == actions.ProvisionCluster { // in older recordings
+	} else if s.Action == actions.RemoveNodes || s.Action == actions.ProvisionCluster { // a recording may have --address
 		command, _, _ = strings.Cut(command, " --address ")
 	}
 	return command

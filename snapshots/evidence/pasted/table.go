@@ -39,7 +39,7 @@ var signatures = []struct {
 }{
 	{Status, []string{"NODE-ID", "UPTIME"}},
 	{"", []string{"NODE", "MEMBERSHIP"}}, // printed by `restate-lint describe`
-	{"", []string{"NODE", "CLASS"}},      // printed by `describe` in restate-lint 0.11
+	{"", []string{"NODE", "CLASS"}},      // the same table, with CLASS in place of MEMBERSHIP
 	{NodesList, []string{"NODE", "GEN", "NAME"}},
 	{NodesList, []string{"NODE", "UPTIME"}},
 	{LogServers, []string{"NODE", "GEN", "STORAGE-STATE"}},

@@ -191,7 +191,7 @@
     after.partitions.unavailable: [0, 1, 3, 4]
     after.partitions.unknown: []
 
-# N1 cannot reach etcd. The capture predates the requests through each node, so the edit adds them.
+# N1 cannot reach etcd. The capture lacks the requests through each node, so the edit adds them.
 - run: check network/etcd-cut-off-from-n1.txtar
   edit:
     - files: capture.json

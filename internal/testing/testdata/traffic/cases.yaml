@@ -48,7 +48,7 @@
     answer: wait
     'before.conditions.#(kind=="spares-behind").lag': 596
 
-# Without its samples, that capture must not get the more lenient limits for an older script.
+# Without its samples, that capture must not get the more lenient limits for samples of the leaders only.
 - run: whatif --without N1 spare-lacks-few-large-records/capture.tar.gz
   edit:
     - {files: 'sample-*-leaders.json', replace: '(?s).+', with: ''}
