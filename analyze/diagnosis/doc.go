@@ -13,8 +13,8 @@
 //     the old disk of a node still exists.
 //   - The [Verdict] is the conclusion at the top of a report. An all-clear is a verdict that
 //     reports nothing wrong. The outcome is whether the check passed, failed, or could not decide.
-//   - A prohibition forbids the restart of some or all nodes. A safeguard warns against any other
-//     operation until the repair is complete.
+//   - A restart ban forbids the restart of some or all nodes. A safeguard warns against any other
+//     operation until the repair is complete. Together they are the prohibition of a verdict.
 //   - A gate is a command that decides whether a change may go ahead, such as a restart.
 //   - An export is a file with one metadata document, as restatectl prints it. A gap is a part of
 //     the input that is missing or unreadable. Damage is a gap in an export that the user has to

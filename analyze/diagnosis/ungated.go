@@ -50,10 +50,10 @@ func (u *UngatedRestart) IsClearCut() bool {
 // the first one that need not wait for earlier steps, or else the first one.
 //
 // It returns nil if the plan needs no such restart. It also returns nil if no exception is possible
-// now: the node is absent or not up, a prohibition forbids its restart, or some open segment has an
+// now: the node is absent or not up, a ban forbids its restart, or some open segment has an
 // absent or disabled member.
 func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
-	if r.Health.IsAbsent(id) || !r.Health.IsUp(id) || len(r.ProhibitionsAgainst(id)) > 0 {
+	if r.Health.IsAbsent(id) || !r.Health.IsUp(id) || len(r.RestartBansAgainst(id)) > 0 {
 		return nil
 	}
 	if logs, _ := r.Health.OpenOnExcludedNodes(); len(logs) > 0 {

@@ -15,7 +15,7 @@ func StatusVerdict(status *health.Status) Verdict {
 	verdict := composeVerdict(status, statusLabel(status), conditionSentences(conditions))
 	verdict.IsAvailable = isLabelledAvailable(status)
 	verdict.Severity = StatusSeverity(status)
-	verdict = verdict.WithProhibitions(status, status.Prohibitions())
+	verdict = verdict.WithProhibitions(status, status.RestartBans())
 	isSeenAvailable := status.Service == health.ServiceAvailable && status.Basis == health.Observed
 	if !isSeenAvailable || dataLabels[status.Data] != "" {
 		return verdict

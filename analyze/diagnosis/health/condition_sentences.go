@@ -313,7 +313,7 @@ func sayForeignDisks(status *Status, condition *Condition) message.Message {
 }
 
 func sayOnlyDataDirs(status *Status, _ *Condition) message.Message {
-	if len(status.Prohibitions()) > 0 || status.MayHaveForeignData() || status.Has(SequencerDisputed) {
+	if len(status.RestartBans()) > 0 || status.MayHaveForeignData() || status.Has(SequencerDisputed) {
 		return message.New("The capture contains only data directories.")
 	}
 	return message.New("The capture contains only data directories: if the cluster is down, start all its nodes.")

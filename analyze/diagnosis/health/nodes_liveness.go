@@ -62,7 +62,7 @@ func findLiveness(facts *sim.ClusterEvidence, assumedDown []cluster.NodeID) Live
 }
 
 // ResponsiveView returns the scenarios that describe the cluster as its responsive nodes experience
-// it: every unresponsive node is down. Warnings, prohibitions and plans must use this view instead
+// it: every unresponsive node is down. Warnings, bans and plans must use this view instead
 // of Scenarios, because it makes no difference to the other nodes whether a peer has stopped or is
 // cut off.
 //

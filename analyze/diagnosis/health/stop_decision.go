@@ -49,8 +49,8 @@ const (
 	UnsafeStart   Obstacle = "start-unsafe"   // a stop, a start or a new replica can lose acknowledged writes
 	StoreDefect   Obstacle = "store-defect"   // the metadata store cannot start a node
 	CurrentOutage Obstacle = "current-outage" // the captured cluster has an outage
-	// RestartForbidden means that a Prohibition forbids the restart, for a reason other than
-	// UnsafeStart or StoreDefect. If Prohibition.IsUnstated is true, the obstacle ranks after
+	// RestartForbidden means that a RestartBan forbids the restart, for a reason other than
+	// UnsafeStart or StoreDefect. If RestartBan.IsUnstated is true, the obstacle ranks after
 	// DataAtRisk.
 	RestartForbidden Obstacle = "restart-forbidden"
 	// Recovering means that a node has just restarted, or that a replica is catching up. It has a
@@ -76,7 +76,7 @@ const (
 	// running under a new id.
 	AbsentNode Obstacle = "absent-node"
 	// CannotRestart means that the cluster can do without the nodes, but that one of them would fail
-	// to start again. This is not a Prohibition: the node may be stopped permanently, or be restarted
+	// to start again. This is not a RestartBan: the node may be stopped permanently, or be restarted
 	// once the cause is fixed.
 	CannotRestart Obstacle = "cannot-restart"
 	// NoLiveState means that nothing in the capture speaks against the change, but that it lacks live
@@ -93,9 +93,9 @@ const (
 // A StopContext holds the facts about a proposed stop of nodes that Status.Decide needs in addition
 // to the Status and the simulated loss.
 type StopContext struct {
-	// Prohibitions are the prohibitions that concern the nodes to be stopped. If the list is empty,
-	// Status.Prohibitions is used instead.
-	Prohibitions Prohibitions
+	// RestartBans are the bans that concern the nodes to be stopped. If the list is empty,
+	// Status.RestartBans is used instead.
+	RestartBans RestartBans
 	// NeededDeadNodes are the nodes that the stop relies on, but that were dead or shutting down at
 	// the end of the capture. See Status.DeadNodesNeededWithout.
 	NeededDeadNodes []cluster.NodeID
@@ -182,7 +182,7 @@ const SlowFollowerAdvice = "A follower that never catches up needs less traffic 
 // MustWait reports whether the cluster is available and still recovering from a restart, and has no
 // fault that forbids the next restart anyway.
 func (st *Status) MustWait() bool {
-	isRefused := st.IsDataAtRisk() || len(st.Prohibitions()) > 0
+	isRefused := st.IsDataAtRisk() || len(st.RestartBans()) > 0
 	return st.service().isServing() && !isRefused && len(st.Awaited()) > 0
 }
 
@@ -210,30 +210,30 @@ type Ground string
 
 // The grounds that stopCriteria produces, in addition to the transient kinds.
 const (
-	GroundUnsafeStart         Ground = "unsafe-start"
-	GroundStoreDefect         Ground = "store-defect"
-	GroundOutage              Ground = "outage"
-	GroundProhibition         Ground = "prohibition"
-	GroundUnstatedProhibition Ground = "unstated-prohibition"
-	GroundDataAtRisk          Ground = "data-at-risk"
-	GroundPossibleDataLoss    Ground = "possible-data-loss"
-	GroundUnreadySpares       Ground = "unready-spares"    // StopContext.AwaitedSpares
-	GroundDowntime            Ground = "downtime"          // the stop causes an outage
-	GroundPossibleDowntime    Ground = "possible-downtime" // the stop may cause an outage
-	GroundUnknownService      Ground = "unknown-service"   // the cluster may have an outage already
-	GroundUnobservedReplicas  Ground = "unobserved-replicas"
-	GroundIngressTimeouts     Ground = "ingress-timeouts"
-	GroundAssumedStore        Ground = "assumed-store"
-	GroundSharedAddress       Ground = "shared-address"
-	GroundPendingChange       Ground = "pending-change"
-	GroundUnknownValues       Ground = "unknown-values"
-	GroundDisputedSequencer   Ground = "disputed-sequencer"
-	GroundNeededDeadNodes     Ground = "needed-dead-nodes" // StopContext.NeededDeadNodes
-	GroundLostEvidence        Ground = "lost-evidence"
-	GroundUnchecked           Ground = "unchecked"
-	GroundAbsentNode          Ground = "absent-node"
-	GroundCannotRestart       Ground = "cannot-restart"
-	GroundUnconnectedNodes    Ground = "unconnected-nodes" // NodesUnconnected
+	GroundUnsafeStart        Ground = "unsafe-start"
+	GroundStoreDefect        Ground = "store-defect"
+	GroundOutage             Ground = "outage"
+	GroundRestartBan         Ground = "prohibition"
+	GroundUnstatedBan        Ground = "unstated-prohibition"
+	GroundDataAtRisk         Ground = "data-at-risk"
+	GroundPossibleDataLoss   Ground = "possible-data-loss"
+	GroundUnreadySpares      Ground = "unready-spares"    // StopContext.AwaitedSpares
+	GroundDowntime           Ground = "downtime"          // the stop causes an outage
+	GroundPossibleDowntime   Ground = "possible-downtime" // the stop may cause an outage
+	GroundUnknownService     Ground = "unknown-service"   // the cluster may have an outage already
+	GroundUnobservedReplicas Ground = "unobserved-replicas"
+	GroundIngressTimeouts    Ground = "ingress-timeouts"
+	GroundAssumedStore       Ground = "assumed-store"
+	GroundSharedAddress      Ground = "shared-address"
+	GroundPendingChange      Ground = "pending-change"
+	GroundUnknownValues      Ground = "unknown-values"
+	GroundDisputedSequencer  Ground = "disputed-sequencer"
+	GroundNeededDeadNodes    Ground = "needed-dead-nodes" // StopContext.NeededDeadNodes
+	GroundLostEvidence       Ground = "lost-evidence"
+	GroundUnchecked          Ground = "unchecked"
+	GroundAbsentNode         Ground = "absent-node"
+	GroundCannotRestart      Ground = "cannot-restart"
+	GroundUnconnectedNodes   Ground = "unconnected-nodes" // NodesUnconnected
 )
 
 // A proposedStop bundles all that the rows of stopCriteria need to judge a stop: the status of the
@@ -242,8 +242,8 @@ type proposedStop struct {
 	*Status
 	StopContext
 	loss sim.Loss
-	// prohibitions is StopContext.Prohibitions or, if that is empty, Status.Prohibitions.
-	prohibitions Prohibitions
+	// bans is StopContext.RestartBans or, if that is empty, Status.RestartBans.
+	bans RestartBans
 }
 
 // A criterion is one row of stopCriteria: a test, and the answer to give if the test applies.
@@ -265,12 +265,12 @@ var stopCriteria = []criterion{
 	{GroundUnsafeStart, No, UnsafeStart, isForbidden(UnsafeStart), causedBy(StartUnsafe, SequencerNeeded)},
 	{GroundStoreDefect, No, StoreDefect, isForbidden(StoreDefect), causedBy(StoreDefective, DocumentUndecodable)},
 	{GroundOutage, No, CurrentOutage, hasService(Outage), causedByTopic(lint.TopicOutage)},
-	{GroundProhibition, No, RestartForbidden, isForbidden(RestartForbidden), causedByTopic(lint.TopicFault)},
+	{GroundRestartBan, No, RestartForbidden, isForbidden(RestartForbidden), causedByTopic(lint.TopicFault)},
 	{"", Wait, Recovering, (*proposedStop).MustWait, (*proposedStop).transientReasons},
 	{GroundDowntime, No, PredictedOutage, (*proposedStop).losesServiceToFault, causedByTopic(lint.TopicFault)},
 	{GroundDataAtRisk, No, DataAtRisk, (*proposedStop).IsDataAtRisk, causedByTopic(lint.TopicData)},
-	{GroundUnstatedProhibition, No, RestartForbidden,
-		(*proposedStop).hasUnstatedProhibition, causedByTopic(lint.TopicFault)},
+	{GroundUnstatedBan, No, RestartForbidden,
+		(*proposedStop).hasUnstatedBan, causedByTopic(lint.TopicFault)},
 	{GroundUnreadySpares, Wait, Recovering,
 		func(s *proposedStop) bool { return len(s.StopContext.AwaitedSpares) > 0 && s.service().isServing() },
 		(*proposedStop).spareReasons},
@@ -329,9 +329,9 @@ var stopCriteria = []criterion{
 // obstacles yields every reason against stopping some nodes, in order of precedence. The parameters
 // are those of Decide.
 func (st *Status) obstacles(loss sim.Loss, context StopContext) iter.Seq[Reason] {
-	s := &proposedStop{Status: st, StopContext: context, loss: loss, prohibitions: context.Prohibitions}
-	if len(s.prohibitions) == 0 {
-		s.prohibitions = st.Prohibitions()
+	s := &proposedStop{Status: st, StopContext: context, loss: loss, bans: context.RestartBans}
+	if len(s.bans) == 0 {
+		s.bans = st.RestartBans()
 	}
 	return func(yield func(Reason) bool) {
 		for i := range stopCriteria {
@@ -363,19 +363,19 @@ func (c *criterion) find(s *proposedStop) []Reason {
 }
 
 // isForbidden returns a function for a row of stopCriteria. That function reports whether a
-// prohibition with the given obstacle forbids the stop. It ignores the prohibitions that the
-// verdict does not mention (see Prohibition.IsUnstated).
+// ban with the given obstacle forbids the stop. It ignores the bans that the
+// verdict does not mention (see RestartBan.IsUnstated).
 func isForbidden(obstacle Obstacle) func(*proposedStop) bool {
-	matches := func(p Prohibition) bool { return p.Obstacle == obstacle && !p.IsUnstated }
-	return func(s *proposedStop) bool { return slices.ContainsFunc(s.prohibitions, matches) }
+	matches := func(p RestartBan) bool { return p.Obstacle == obstacle && !p.IsUnstated }
+	return func(s *proposedStop) bool { return slices.ContainsFunc(s.bans, matches) }
 }
 
 func hasService(service Service) func(*proposedStop) bool {
 	return func(s *proposedStop) bool { return s.service() == service }
 }
 
-func (s *proposedStop) hasUnstatedProhibition() bool {
-	return slices.ContainsFunc(s.prohibitions, func(p Prohibition) bool { return p.IsUnstated })
+func (s *proposedStop) hasUnstatedBan() bool {
+	return slices.ContainsFunc(s.bans, func(p RestartBan) bool { return p.IsUnstated })
 }
 
 // losesServiceToFault reports whether the stop is certain to cause an outage, and a fault may be to

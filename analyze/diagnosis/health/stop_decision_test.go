@@ -25,9 +25,9 @@ func TestDecide_Decisions(t *testing.T) {
 	atRisk := func(q *question) { q.Data = AtRisk }
 	critical := func(q *question) { q.loss.Metadata = true }
 	requestLost := func(q *question) { q.LostEvidence = []LostEvidence{{Unknown: []Claim{ClaimRestartable}}} }
-	forbidden := func(q *question) { q.StopContext.Prohibitions = Prohibitions{{Obstacle: RestartForbidden}} }
+	forbidden := func(q *question) { q.StopContext.RestartBans = RestartBans{{Obstacle: RestartForbidden}} }
 	unstated := func(q *question) {
-		q.StopContext.Prohibitions = Prohibitions{{Obstacle: RestartForbidden, IsUnstated: true}}
+		q.StopContext.RestartBans = RestartBans{{Obstacle: RestartForbidden, IsUnstated: true}}
 	}
 	needsSequencer := func(q *question) { q.add(Condition{Kind: SequencerNeeded, Logs: []cluster.LogID{0}}) }
 	suspected := func(q *question) {

@@ -60,8 +60,8 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 	has := func(kind Kind) change {
 		return func(r *repairRestart) { r.status.add(Condition{Kind: kind, Nodes: ids{3}}) }
 	}
-	forbidden := func(p Prohibition) change {
-		return func(r *repairRestart) { r.context.Prohibitions = Prohibitions{p} }
+	forbidden := func(p RestartBan) change {
+		return func(r *repairRestart) { r.context.RestartBans = RestartBans{p} }
 	}
 	follower := []Replica{{Partition: 0, Node: 2}}
 	const blocks, isWaived = true, false
@@ -75,21 +75,21 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundDowntime:         {func(r *repairRestart) { r.loss.Metadata = true }, isWaived},
 		GroundPossibleDowntime: {func(r *repairRestart) { r.loss.Uncertain, r.loss.Incomplete = true, true }, isWaived},
 
-		GroundUnsafeStart:         {forbidden(Prohibition{Obstacle: UnsafeStart}), blocks},
-		GroundStoreDefect:         {forbidden(Prohibition{Obstacle: StoreDefect}), blocks},
-		GroundProhibition:         {forbidden(Prohibition{Obstacle: RestartForbidden}), blocks},
-		GroundUnstatedProhibition: {forbidden(Prohibition{Obstacle: RestartForbidden, IsUnstated: true}), blocks},
-		GroundOutage:              {has(PartitionsUnavailable), blocks},
-		GroundUnknownService:      {has(AvailabilityUnknown), blocks},
-		GroundDisputedSequencer:   {has(SequencerDisputed), blocks},
-		GroundUnreadySpares:       {func(r *repairRestart) { r.context.AwaitedSpares = follower }, blocks},
-		GroundNeededDeadNodes:     {func(r *repairRestart) { r.context.NeededDeadNodes = ids{3} }, blocks},
-		GroundSharedAddress:       {func(r *repairRestart) { r.status.AddressSharers = ids{3, 4} }, blocks},
-		GroundUnchecked:           {func(r *repairRestart) { r.context.IsUnchecked = true }, blocks},
-		GroundAbsentNode:          {func(r *repairRestart) { r.context.IsAbsent = true }, blocks},
-		GroundNoLiveState:         {func(r *repairRestart) { r.context.NeedsLiveState = true }, blocks},
-		GroundCannotRestart:       {func(r *repairRestart) { r.context.IsUnstartable = true }, blocks},
-		GroundUnobservedReplicas:  {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
+		GroundUnsafeStart:        {forbidden(RestartBan{Obstacle: UnsafeStart}), blocks},
+		GroundStoreDefect:        {forbidden(RestartBan{Obstacle: StoreDefect}), blocks},
+		GroundRestartBan:         {forbidden(RestartBan{Obstacle: RestartForbidden}), blocks},
+		GroundUnstatedBan:        {forbidden(RestartBan{Obstacle: RestartForbidden, IsUnstated: true}), blocks},
+		GroundOutage:             {has(PartitionsUnavailable), blocks},
+		GroundUnknownService:     {has(AvailabilityUnknown), blocks},
+		GroundDisputedSequencer:  {has(SequencerDisputed), blocks},
+		GroundUnreadySpares:      {func(r *repairRestart) { r.context.AwaitedSpares = follower }, blocks},
+		GroundNeededDeadNodes:    {func(r *repairRestart) { r.context.NeededDeadNodes = ids{3} }, blocks},
+		GroundSharedAddress:      {func(r *repairRestart) { r.status.AddressSharers = ids{3, 4} }, blocks},
+		GroundUnchecked:          {func(r *repairRestart) { r.context.IsUnchecked = true }, blocks},
+		GroundAbsentNode:         {func(r *repairRestart) { r.context.IsAbsent = true }, blocks},
+		GroundNoLiveState:        {func(r *repairRestart) { r.context.NeedsLiveState = true }, blocks},
+		GroundCannotRestart:      {func(r *repairRestart) { r.context.IsUnstartable = true }, blocks},
+		GroundUnobservedReplicas: {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
 		GroundIngressTimeouts: {func(r *repairRestart) {
 			r.status.Ingresses = []Ingress{{Node: 3, TimedOut: []cluster.PartitionID{0}}}
 		}, blocks},

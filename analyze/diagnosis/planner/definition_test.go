@@ -83,7 +83,7 @@ func tableOfTraits() string {
 	var table strings.Builder
 	for _, entry := range catalog {
 		fmt.Fprintf(&table, "%s:", entry.kind)
-		_, forbidsRestart := ProhibitionOf(actions.Action{Kind: entry.kind})
+		_, forbidsRestart := RestartBanOf(actions.Action{Kind: entry.kind})
 		for name, holds := range lists.SortedEntries(map[string]bool{
 			"forbidsRestart":         forbidsRestart,
 			"isMaintenance":          IsMaintenance(entry.kind),

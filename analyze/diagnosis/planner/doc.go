@@ -29,7 +29,7 @@
 //     still exist, and DiskLost if they are all gone.
 //   - The recheck is a final step that asks the operator to check a new capture. The actions that a
 //     plan leaves to the next report are planned again from that capture.
-//   - A prohibition forbids restarts until some repair is done. It is stated if the verdict prints
+//   - A restart ban holds until some repair is done. It is stated if the verdict prints
 //     it. A safeguard is a warning against losing data that applies whether or not the operator
 //     takes any step.
 //
@@ -65,7 +65,7 @@
 //   - repair_*.go each contain the preconditions and variants that belong to one repair.
 //   - plan_summary.go gives the steps their titles, and summarizes a plan for a short report.
 //
-// Three files are used without a plan: prohibitions.go finds the prohibitions, safeguards.go finds
+// Three files are used without a plan: prohibitions.go finds the bans, safeguards.go finds
 // the safeguards, and objection.go explains why an action cannot be taken now.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.

@@ -92,15 +92,15 @@ func NewPlan(status *health.Status, goals ...remedies.Goal) *Plan {
 	for _, goal := range goals {
 		advice = append(advice, goal.Actions...)
 	}
-	return NewPlanUnder(FindProhibitions(status, advice), status, goals...)
+	return NewPlanUnder(FindRestartBans(status, advice), status, goals...)
 }
 
-// NewPlanUnder is like NewPlan, but obeys the given prohibitions instead of deriving them from the
-// goals. Use it after rules have run, and pass the result of FindProhibitions: a finding can forbid
+// NewPlanUnder is like NewPlan, but obeys the given bans instead of deriving them from the
+// goals. Use it after rules have run, and pass the result of FindRestartBans: a finding can forbid
 // restarts even if it has no goal, for example because it is suppressed.
-func NewPlanUnder(prohibitions health.Prohibitions, status *health.Status, goals ...remedies.Goal) *Plan {
+func NewPlanUnder(bans health.RestartBans, status *health.Status, goals ...remedies.Goal) *Plan {
 	start := &run{model: capturedModel(status)}
-	start.model.prohibitions = func() health.Prohibitions { return prohibitions }
+	start.model.bans = func() health.RestartBans { return bans }
 	goals = withOneTrim(start.model.withoutRemovalsInOutage(goals))
 	start.goals = start.model.withoutRecovery(withExclusiveActions(goals))
 	start.model.route = sync.OnceValue(func() route { return newRoute(status, start.goals) })

@@ -112,12 +112,12 @@ func (m *model) logsExposedByRemoval(ids []cluster.NodeID) []cluster.LogID {
 }
 
 // forbidShortSeal returns the action that replaces a step after which Restate could seal the given
-// logs before their last acknowledged record. prohibition is its instruction, which tells the
+// logs before their last acknowledged record. ban is its instruction, which tells the
 // operator what not to do.
-func forbidShortSeal(prohibition message.Message, logs []cluster.LogID) actions.Action {
+func forbidShortSeal(ban message.Message, logs []cluster.LogID) actions.Action {
 	return actions.Action{
 		Kind: actions.NoKnownRepair,
-		Do:   prohibition,
+		Do:   ban,
 		Warning: message.Logs(logs...).Format("Restate could then seal {log names} too early, " +
 			"and lose acknowledged writes, even those that other nodes still have. " +
 			"Keep the other nodes running, and do not remove or disable any member."),
@@ -174,7 +174,7 @@ var foreignNodesMayStop = &precondition{
 
 // stopsAreAllowed requires that no log still depends on its running sequencer for a safe seal (see
 // coveredLogs). It guards the step that kills a process which counts as down but may be hung. While
-// such a log exists, stops are forbidden, and that prohibition makes no exception for a hung
+// such a log exists, stops are forbidden, and that ban makes no exception for a hung
 // process.
 var stopsAreAllowed = &precondition{
 	holds:   func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.coveredLogs()) == 0) },

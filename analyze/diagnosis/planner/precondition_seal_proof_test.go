@@ -87,12 +87,12 @@ func TestNewPlan_StopsForeignNodesExceptNeededSequencer(t *testing.T) {
 			if !slices.Equal(stopped, test.wantStopped) {
 				t.Errorf("the plan stops %v, want %v", stopped, test.wantStopped)
 			}
-			ban := FindProhibitions(status, nil).WithExceptionsFor(plan.Steps).String()
+			ban := FindRestartBans(status, nil).WithExceptionsFor(plan.Steps).String()
 			if got, want := strings.Contains(ban, "stops or restarts N2."), test.wantStopped != nil; got != want {
 				t.Errorf("the prohibitions %q except N2: %t, want %t", ban, got, want)
 			}
-			if !strings.Contains(ban, foreignDataProhibition) {
-				t.Errorf("the prohibitions are %q, want %q among them", ban, foreignDataProhibition)
+			if !strings.Contains(ban, foreignDataBan) {
+				t.Errorf("the prohibitions are %q, want %q among them", ban, foreignDataBan)
 			}
 		})
 	}

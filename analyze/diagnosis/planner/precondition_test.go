@@ -163,8 +163,8 @@ func TestCatalog_EveryChangeNeedsIntactMetadata(t *testing.T) {
 
 func TestClusterMayChange_Decisions(t *testing.T) {
 	lacksLog := func(m *model) {
-		found := FindProhibitions(m.status, actions.List{remedies.MissingLogAction})
-		m.prohibitions = func() health.Prohibitions { return found }
+		found := FindRestartBans(m.status, actions.List{remedies.MissingLogAction})
+		m.bans = func() health.RestartBans { return found }
 	}
 	checkPrecondition(t, clusterMayChange, message.Args{}, "", []preconditionRow{
 		{"healthy", nil, nil, sim.Yes},

@@ -11,11 +11,11 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// advised gives the model the prohibitions of findings that have the given actions.
+// advised gives the model the bans of findings that have the given actions.
 func advised(advice ...actions.Action) change {
 	return func(m *model) {
-		prohibitions := FindProhibitions(m.status, advice)
-		m.prohibitions = func() health.Prohibitions { return prohibitions }
+		bans := FindRestartBans(m.status, advice)
+		m.bans = func() health.RestartBans { return bans }
 	}
 }
 
@@ -23,7 +23,7 @@ func unrepairable(ids ...cluster.NodeID) actions.Action {
 	return actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart, Args: message.Nodes(ids...)}
 }
 
-func TestFindProhibitions_Decisions(t *testing.T) {
+func TestFindRestartBans_Decisions(t *testing.T) {
 	const forbidden, unsafe = health.RestartForbidden, health.UnsafeStart
 	onN1 := func(kind actions.Kind) actions.Action { return kind.For(message.Nodes(1)) }
 	all, probeN5 := given.All, actions.ProbeNodes.For(message.Nodes(5))
@@ -58,26 +58,26 @@ func TestFindProhibitions_Decisions(t *testing.T) {
 		{"that, and no node would start again", given.Removed(3), unrepairable(), outcome{unsafe, unsafe, true}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			list := FindProhibitions(health.Assess(given.Cluster(t, row.fact)), actions.List{row.advice})
+			list := FindRestartBans(health.Assess(given.Cluster(t, row.fact)), actions.List{row.advice})
 			if got := (outcome{list.Against(1).Worst(), list.Against(2).Worst(), list.String() != ""}); got != row.want {
-				t.Errorf("FindProhibitions gives %+v, want %+v", got, row.want)
+				t.Errorf("FindRestartBans gives %+v, want %+v", got, row.want)
 			}
 		})
 	}
 }
 
-func TestFindProhibitions_LostWritesComeFirst(t *testing.T) {
+func TestFindRestartBans_LostWritesComeFirst(t *testing.T) {
 	advice := actions.List{{Kind: actions.RestoreNetwork}, {Kind: actions.AbandonSnapshots}}
 	const want = "Do not restart single workers, and do not add one. Do not restart a running node while the network is split."
-	if got := FindProhibitions(health.Assess(given.Cluster(t)), advice).String(); got != want {
-		t.Errorf("FindProhibitions() = %q, want %q", got, want)
+	if got := FindRestartBans(health.Assess(given.Cluster(t)), advice).String(); got != want {
+		t.Errorf("FindRestartBans() = %q, want %q", got, want)
 	}
 }
 
-func TestProhibitionOf_SparesUnresponsive(t *testing.T) {
+func TestRestartBanOf_SparesUnresponsive(t *testing.T) {
 	for kind, want := range map[actions.Kind]bool{actions.RestoreNetwork: true, actions.RenewCertificate: false} {
 		t.Run(string(kind), func(t *testing.T) {
-			if p, _ := ProhibitionOf(kind.For(message.Nodes(3))); p.SparesUnresponsive != want {
+			if p, _ := RestartBanOf(kind.For(message.Nodes(3))); p.SparesUnresponsive != want {
 				t.Errorf("SparesUnresponsive = %t, want %t", p.SparesUnresponsive, want)
 			}
 		})
@@ -86,13 +86,13 @@ func TestProhibitionOf_SparesUnresponsive(t *testing.T) {
 
 func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
 	m := modelOf(t, given.Removed(3), nil)
-	if got, want := m.status.WarnOfSequencers(m.coveredLogs()).String(), m.status.Prohibitions().String(); got != want {
+	if got, want := m.status.WarnOfSequencers(m.coveredLogs()).String(), m.status.RestartBans().String(); got != want {
 		t.Errorf("warnOfSequencers() = %q, want %q", got, want)
 	}
 }
 
 // A server that has not joined has no cached metadata to lose, and its restart is the repair.
-func TestNewPlan_RestartsUnjoinedServerUnderProhibition(t *testing.T) {
+func TestNewPlan_RestartsUnjoinedServerUnderRestartBan(t *testing.T) {
 	goal := remedies.Goal{Actions: actions.Of(actions.SaveNodeState, actions.ConfigurePeerAddresses)}
 	steps := NewPlan(health.Assess(given.Cluster(t)), goal).Steps
 	if got := steps[len(steps)-1].Action; got != actions.ConfigurePeerAddresses {

@@ -40,10 +40,10 @@ var emptyStartIsSafe = &precondition{
 // end an outage.
 func (m *model) forbidEmptyStart(ids ...cluster.NodeID) actions.Action {
 	members := m.membersOfOpenSegments(lists.SortedUnion(ids, m.lostDisks))
-	return forbidShortSeal(message.Nodes(members...).Format(emptyStartProhibition), m.logsThatMayName(members...))
+	return forbidShortSeal(message.Nodes(members...).Format(emptyStartBan), m.logsThatMayName(members...))
 }
 
-const emptyStartProhibition = "Do not start {any} with an empty disk, " +
+const emptyStartBan = "Do not start {any} with an empty disk, " +
 	"and do not set {its|their} storage state to provisioning."
 
 // membersOfOpenSegments returns those of the given nodes that are registered, and may be in the
@@ -148,7 +148,7 @@ func varyCheckFullCapture(entry *definition, model *model, _ *message.Args) mess
 	if len(members) == 0 {
 		return nil
 	}
-	return message.Nodes(members...).Format(emptyStartProhibition + " See `" + lostDiskGuideCommand + "`.")
+	return message.Nodes(members...).Format(emptyStartBan + " See `" + lostDiskGuideCommand + "`.")
 }
 
 // rejoinActions returns the action that adds the metadata servers among Args.Nodes to the metadata
@@ -468,10 +468,10 @@ func varyAttachOwnDisks(entry *definition, model *model, args *message.Args) mes
 }
 
 // mustNotJoinEmpty reports whether the node id must not start with an empty disk. That is the case
-// if a safeguard or a stated prohibition forbids the start. It is also the case for a provisioning
+// if a safeguard or a stated ban forbids the start. It is also the case for a provisioning
 // log server that a segment may need, because it would look like an intact member afterwards.
 func (m *model) mustNotJoinEmpty(id cluster.NodeID) bool {
 	isForbidden := m.isStartUnsafe() || m.mayHideOpenSegment() || slices.Contains(m.disksAtStake().owners, id) ||
-		len(m.prohibitions().Against(id).Stated()) > 0
+		len(m.bans().Against(id).Stated()) > 0
 	return isForbidden || m.nodes().Get(id).IsUnprovisionedLogServer() && !m.isUnusedLogServer(id)
 }

@@ -81,8 +81,8 @@ func (m *model) addMetadataAddressNotice(step *actions.Step) {
 	}
 	step.Do = step.Do.Append(message.Nodes(waiting...).Expand("{nodes} cannot read the metadata store, " +
 		"so also check that {its|their} metadata-client.addresses lists a running server."))
-	hasOtherCause := func(p health.Prohibition) bool { return !slices.ContainsFunc(unjoinedNodeActions, p.Repairs.Has) }
-	if slices.ContainsFunc(m.prohibitions().Against(waiting...).Stated(), hasOtherCause) {
+	hasOtherCause := func(p health.RestartBan) bool { return !slices.ContainsFunc(unjoinedNodeActions, p.Repairs.Has) }
+	if slices.ContainsFunc(m.bans().Against(waiting...).Stated(), hasOtherCause) {
 		step.Do = step.Do.Append(message.New("A corrected address needs a restart, which is not safe yet."))
 		return
 	}

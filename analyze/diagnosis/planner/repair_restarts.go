@@ -135,16 +135,16 @@ func (m *model) isGateClosedByRisk() bool {
 //
 // The restart must be unable to lose a write: all nodesets were read, no log still depends on its
 // running sequencer for a safe seal, no open segment has an absent or disabled member, and no
-// prohibition against restarting these nodes remains.
+// ban against restarting these nodes remains.
 //
-// A prohibition that the verdict prints counts even after the step that repairs its cause, because
-// only a new capture shows that the repair has succeeded. The exception is the prohibition that
+// A ban that the verdict prints counts even after the step that repairs its cause, because
+// only a new capture shows that the repair has succeeded. The exception is the ban that
 // ends when the logs get new segments, because the operator can check that.
 func (m *model) mayRestartUngated(nodes []cluster.NodeID) bool {
 	if !m.isGateClosedByRisk() || !m.status.ShowsAllNodesets() {
 		return false
 	}
-	isForbidden := m.prohibitions().Against(nodes...).OutlastMove() || len(m.pendingRepairs(nodes)) > 0
+	isForbidden := m.bans().Against(nodes...).OutlastMove() || len(m.pendingRepairs(nodes)) > 0
 	return !isForbidden && len(m.coveredLogs())+len(m.logsOpenOnExcludedNodes()) == 0
 }
 

@@ -155,7 +155,7 @@ func (m *model) mayBeForgotten(step *placedStep) bool {
 		// Once the destinations agree, no capture shows which repository has a snapshot.
 		hasSnapshotOrTrim := func(p *durability.Partition) bool { return p.Trimmed != nil || p.SnapshotLSN > 0 }
 		return step.origin.Stage == remedies.Repair || len(data.PartitionsWhere(hasSnapshotOrTrim)) > 0
-	case actions.NoKnownRepair: // it states a loss or a prohibition, and the verdict depends on it
+	case actions.NoKnownRepair: // it states a loss or a ban, and the verdict depends on it
 		return true
 	}
 	return false

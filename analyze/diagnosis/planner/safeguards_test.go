@@ -42,7 +42,7 @@ func TestBesideSafeguards_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := health.Assess(given.Cluster(t, row.fact))
-			text := BesideSafeguards(status, FindProhibitions(status, actions.List{row.advice})).String()
+			text := BesideSafeguards(status, FindRestartBans(status, actions.List{row.advice})).String()
 			if got := strings.Contains(text, "Do not restart any node"); got != row.isStated {
 				t.Errorf("BesideSafeguards() = %q; it forbids restarts: %t, want %t", text, got, row.isStated)
 			}
@@ -189,7 +189,7 @@ func TestSafeguards_DoubtfulSnapshotKeepsReplicasRunning(t *testing.T) {
 }
 
 // The facts are about log 0. No segment of log 1 names a node.
-func TestProhibitionsOfLog_Decisions(t *testing.T) {
+func TestProhibitionOfLog_Decisions(t *testing.T) {
 	var (
 		removed     = given.All(given.SealedOn(1, 2, 5), given.Removed(5))
 		unsafeStart = given.All(given.Removed(3), given.Down(1))
@@ -211,9 +211,9 @@ func TestProhibitionsOfLog_Decisions(t *testing.T) {
 		{"a partition store may be on any disk", trimGap, 1, "any old disk of N3", true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			text, _ := ProhibitionsOfLog(health.Assess(given.Cluster(t, row.fact)), row.log)
+			text, _ := ProhibitionOfLog(health.Assess(given.Cluster(t, row.fact)), row.log)
 			if got := strings.Contains(text.String(), row.phrase); got != row.want {
-				t.Errorf("ProhibitionsOfLog(%d) = %q; it has %q: %t, want %t", row.log, text, row.phrase, got, row.want)
+				t.Errorf("ProhibitionOfLog(%d) = %q; it has %q: %t, want %t", row.log, text, row.phrase, got, row.want)
 			}
 		})
 	}

@@ -42,7 +42,7 @@ func (m *model) suspectReturnedIDs(ids []cluster.NodeID) message.Message {
 	}
 	const reading = "The network may also be intact: a peer refuses {nodes} as shut down or removed, " +
 		"as it does with a removed id that has returned. "
-	if len(m.prohibitions().Against(refused...).Stated()) > 0 {
+	if len(m.bans().Against(refused...).Stated()) > 0 {
 		return message.Nodes(refused...).Expand(reading + "That needs a restart, which is not safe yet.")
 	}
 	return message.Nodes(refused...).Expand(reading + "In that case, restart {nodes} until all peers accept {it|them}.")

@@ -8,7 +8,7 @@ import (
 )
 
 // A peer refuses N5 as shut down.
-func TestSuspectReturnedIDs_ObeysProhibitions(t *testing.T) {
+func TestSuspectReturnedIDs_ObeysRestartBans(t *testing.T) {
 	refused := func(m *model) { m.status.Evidence().Node(5).RefusedAsShutDown = true }
 	for name, test := range map[string]struct {
 		fact        given.Fact

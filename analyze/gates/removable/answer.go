@@ -28,14 +28,14 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	// obstacle.
 	removesNodes := len(r.Nodes) > 0
 	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Capture.Snapshot); {
-	case r.Prohibitions.Worst() == health.UnsafeStart && len(nodes[RemovedTooEarly]) == 0:
-		return health.No, "do not change any node while " + describeLostWrites(r.Prohibitions) + "."
+	case r.RestartBans.Worst() == health.UnsafeStart && len(nodes[RemovedTooEarly]) == 0:
+		return health.No, "do not change any node while " + describeLostWrites(r.RestartBans) + "."
 	case removesNodes && r.Status.Service == health.Outage:
 		return health.No, "do not remove any node during an outage."
 	case len(nodes[RemovedTooEarly]) > 0:
 		subject := wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are")
 		return health.No, subject + " already absent, but still referenced."
-	case len(r.Prohibitions) > 0:
+	case len(r.RestartBans) > 0:
 		return health.No, "do not change any node while a restart is forbidden."
 	case len(nodes[RemovalBlocked]) > 0:
 		return health.No, "the cluster still depends on " + r.nameServers(nodes[RemovalBlocked]...) + "."
@@ -75,10 +75,10 @@ func (r *RemovalReport) areAllRemoved() bool {
 }
 
 // describeLostWrites returns a clause that says whether it is a start or a stop of a node that can
-// lose acknowledged writes. The caller must have checked that prohibitions.Worst is
+// lose acknowledged writes. The caller must have checked that bans.Worst is
 // health.UnsafeStart.
-func describeLostWrites(prohibitions health.Prohibitions) string {
-	if prohibitions.Has(health.StartUnsafe) || !prohibitions.Has(health.SequencerNeeded) {
+func describeLostWrites(bans health.RestartBans) string {
+	if bans.Has(health.StartUnsafe) || !bans.Has(health.SequencerNeeded) {
 		return "a start can lose acknowledged writes"
 	}
 	return "a stop can lose acknowledged writes"

@@ -37,7 +37,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 			"Any disk may be needed to recover.",
 		remedy: "Leave all nodes as they are, and read `restate-lint explain absent-nodes`.",
 	},
-	BlockedByProhibition: {
+	BlockedByRestartBan: {
 		meaning: "The cluster has a fault that forbids restarting the node, so a stop might not be reversible.",
 		remedy:  "Repair that fault first, with the steps of `restate-lint check`.",
 	},

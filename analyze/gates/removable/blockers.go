@@ -27,7 +27,7 @@ type BlockerKind string
 const (
 	BlockedByOutage             BlockerKind = "outage"
 	BlockedByUnsafeStart        BlockerKind = "start-unsafe"
-	BlockedByProhibition        BlockerKind = "restart-forbidden"
+	BlockedByRestartBan         BlockerKind = "restart-forbidden"
 	BlockedByMissingSnapshot    BlockerKind = "snapshot-missing"
 	BlockedByInactiveReplica    BlockerKind = "replica-not-active"
 	BlockedByStorageState       BlockerKind = "storage-state"
@@ -119,10 +119,10 @@ func (b *blockerSummaries) addPartitions(kind BlockerKind, ids []cluster.Partiti
 // stateBlockers returns the blockers that follow from the state of the cluster and of node, which
 // must be registered.
 func (r *removalChecker) stateBlockers(node *snapshots.Node) (blockers blockerSummaries) {
-	if prohibitions := r.checked.Prohibitions.Against(node.ID).Stated(); prohibitions.Worst() == health.UnsafeStart {
-		blockers.add(BlockedByUnsafeStart, "all nodes must stay as they are while "+describeLostWrites(prohibitions))
-	} else if len(prohibitions) > 0 {
-		blockers.add(BlockedByProhibition, "the node must stay as it is while its restart is forbidden")
+	if bans := r.checked.RestartBans.Against(node.ID).Stated(); bans.Worst() == health.UnsafeStart {
+		blockers.add(BlockedByUnsafeStart, "all nodes must stay as they are while "+describeLostWrites(bans))
+	} else if len(bans) > 0 {
+		blockers.add(BlockedByRestartBan, "the node must stay as it is while its restart is forbidden")
 	}
 	if r.status.Service == health.Outage {
 		blockers.add(BlockedByOutage, "the cluster has an outage: "+diagnosis.StatusVerdict(r.status).Explanation)

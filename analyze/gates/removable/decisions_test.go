@@ -195,8 +195,8 @@ func TestRemovalAnswer_Decisions(t *testing.T) {
 		{"safe", func(*report) {}, health.Yes},
 		{"outage", func(r *report) { r.Status.Service = health.Outage }, health.No},
 		{"outage, no node leaves", func(r *report) { r.Status.Service, r.Nodes = health.Outage, nil }, health.Yes},
-		{"start unsafe", func(r *report) { r.Prohibitions = health.Prohibitions{{Obstacle: health.UnsafeStart}} }, health.No},
-		{"restart forbidden", func(r *report) { r.Prohibitions = health.Prohibitions{{Obstacle: health.RestartForbidden}} },
+		{"start unsafe", func(r *report) { r.RestartBans = health.RestartBans{{Obstacle: health.UnsafeStart}} }, health.No},
+		{"restart forbidden", func(r *report) { r.RestartBans = health.RestartBans{{Obstacle: health.RestartForbidden}} },
 			health.No},
 		{"removed too early", func(r *report) { r.Nodes[0].Verdict = RemovedTooEarly }, health.No},
 		{"blocked", func(r *report) { r.Nodes[0].Verdict = RemovalBlocked }, health.No},
@@ -241,7 +241,7 @@ func TestNeedsRepairBeforeDrain_Decisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), leaving)
 			checker.status.Conditions = []health.Condition{row.condition}
-			checker.checked.Prohibitions = checker.status.Prohibitions()
+			checker.checked.RestartBans = checker.status.RestartBans()
 			if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
 				t.Errorf("needsRepairBeforeDrain(N5) = %t, want %t", got, row.want)
 			}

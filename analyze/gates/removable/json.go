@@ -27,5 +27,5 @@ func removalJSON(result *RemovalReport) any {
 		Nodes        []node               `json:"nodes"`
 		JointRemoval any                  `json:"joint_removal,omitempty"`
 		Prohibition  string               `json:"prohibition,omitempty"`
-	}{result, diagnosis.NewHealthJSON(result.Status), nodes, joint, result.Current.Forbidden()}
+	}{result, diagnosis.NewHealthJSON(result.Status), nodes, joint, result.Current.Prohibition()}
 }

@@ -118,12 +118,12 @@ func recheckActions(all, leaving diagnosis.NodeList) actions.List {
 func (r *removalChecker) distributeSteps(
 	removals []*NodeRemoval, repairs []remedies.Goal, shared actions.List, perNode []remedies.Goal,
 ) []actions.Step {
-	prohibitions := r.checked.Prohibitions
+	bans := r.checked.RestartBans
 	if !lists.All(removals, isSafe) {
-		shared = slices.Concat(prohibitions.Stated().Repairs(), shared)
+		shared = slices.Concat(bans.Stated().Repairs(), shared)
 	}
 	common := slices.Concat(repairs, []remedies.Goal{{Actions: shared}})
-	plan := planner.NewPlanUnder(prohibitions, r.status, slices.Concat(common, perNode)...)
+	plan := planner.NewPlanUnder(bans, r.status, slices.Concat(common, perNode)...)
 	commonIndexes := make([]int, len(common))
 	for i := range common {
 		commonIndexes[i] = i
@@ -139,7 +139,7 @@ func (r *removalChecker) distributeSteps(
 // The list all contains the nodes to remove, and leaving contains those of them that are still
 // registered.
 func (r *removalChecker) needsRepairBeforeDrain(all, leaving diagnosis.NodeList) bool {
-	if r.status.Service == health.Outage || r.checked.Prohibitions.OutlastMove() {
+	if r.status.Service == health.Outage || r.checked.RestartBans.OutlastMove() {
 		return true
 	}
 	return len(leaving) > 0 && r.hasOtherDamage(all)

@@ -35,7 +35,7 @@ func Printable(result *RemovalReport, brief bool) page.Answer {
 				p.AddLine("To find out, ask again on a new, full capture from ", page.Code.Span("restate-lint capture"), ".")
 			}
 		}
-		if diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Forbidden() != "" {
+		if diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Prohibition() != "" {
 			p.AddBlankLine()
 			diagnosis.AddLabelledVerdict(p, "Current state", result.Current)
 		}

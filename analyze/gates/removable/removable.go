@@ -45,9 +45,9 @@ type RemovalReport struct {
 	// Current is the verdict on Status. If a restart is forbidden, it is the full verdict of the check
 	// command, which also takes the findings into account.
 	Current diagnosis.Verdict `json:"-"`
-	// Prohibitions are the reasons not to restart or change the selected nodes, which therefore forbid
-	// their removal too. For a manifest, they include the prohibitions for all nodes.
-	Prohibitions health.Prohibitions `json:"-"`
+	// RestartBans are the reasons not to restart or change the selected nodes, which therefore forbid
+	// their removal too. For a manifest, they include the bans for all nodes.
+	RestartBans health.RestartBans `json:"-"`
 	// Manifest is nil unless a manifest selected the nodes.
 	Manifest *ManifestMatch `json:"manifest,omitempty"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
@@ -152,18 +152,18 @@ func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []clu
 // newReport returns a report with the verdict on each of the nodes ids, and no steps.
 func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *RemovalReport {
 	current := r.checked.Verdict
-	if len(r.checked.Prohibitions.Stated()) == 0 {
+	if len(r.checked.RestartBans.Stated()) == 0 {
 		current = diagnosis.StatusVerdict(r.status)
 	}
 	nodes := lists.Map(ids, r.evaluateNode)
 	report := &RemovalReport{
-		Header:       analyze.NewHeader(version, r.capture.Snapshot),
-		Status:       r.status,
-		Current:      current,
-		Prohibitions: r.checked.Prohibitions.Against(ids...).Stated(),
-		Nodes:        nodes,
-		Undecided:    r.undecided,
-		Gaps:         diagnosis.ListGaps(r.status),
+		Header:      analyze.NewHeader(version, r.capture.Snapshot),
+		Status:      r.status,
+		Current:     current,
+		RestartBans: r.checked.RestartBans.Against(ids...).Stated(),
+		Nodes:       nodes,
+		Undecided:   r.undecided,
+		Gaps:        diagnosis.ListGaps(r.status),
 	}
 	if r.needsLiveState {
 		report.requireLiveState()
@@ -211,7 +211,7 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID) 
 		}
 		steps = append(steps, removal.Steps...)
 	}
-	if len(r.checked.Prohibitions.Stated()) > 0 {
+	if len(r.checked.RestartBans.Stated()) > 0 {
 		report.Current = r.checked.VerdictBeside(steps)
 	}
 	return report

@@ -103,7 +103,7 @@ func NewScaleDownReport(
 		}
 	}
 	report.Manifest = &match
-	report.Prohibitions = checker.checked.Prohibitions // a new manifest may restart any node
+	report.RestartBans = checker.checked.RestartBans // a new manifest may restart any node
 	return report, nil
 }
 

@@ -110,7 +110,7 @@ func evaluateFile(t *testing.T, path string) *upgrade.Report {
 	return report
 }
 
-func TestPrintable_BeginsWithProhibitionsAt80Columns(t *testing.T) {
+func TestPrintable_BeginsWithProhibitionAt80Columns(t *testing.T) {
 	const lastRule = "Do not start using scopes"
 	for path, test := range map[string]struct {
 		prohibition string

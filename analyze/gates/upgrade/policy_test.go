@@ -35,9 +35,9 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 		condition := health.Condition{Kind: kind, Nodes: []cluster.NodeID{2}, Partitions: []cluster.PartitionID{0}}
 		return func(e *evaluator) { e.status.Conditions = append(e.status.Conditions, condition) }
 	}
-	forbidden := classes{prohibitionID: Blocker}
+	forbidden := classes{restartBanID: Blocker}
 	forbids := func(obstacle health.Obstacle) func(*evaluator) {
-		return func(e *evaluator) { e.report.checked.Prohibitions = health.Prohibitions{{Obstacle: obstacle}} }
+		return func(e *evaluator) { e.report.checked.RestartBans = health.RestartBans{{Obstacle: obstacle}} }
 	}
 	lacks := func(claim health.Claim) func(*evaluator) {
 		return func(e *evaluator) { e.status.LostEvidence = []health.LostEvidence{{Unknown: []health.Claim{claim}}} }
@@ -189,21 +189,21 @@ func TestHazards_Decisions(t *testing.T) {
 	}
 }
 
-func TestMergeProhibition_Decisions(t *testing.T) {
+func TestMergeRestartBan_Decisions(t *testing.T) {
 	for name, row := range map[string]struct {
-		prohibition health.Prohibition
+		prohibition health.RestartBan
 		want        int
 	}{
-		"stated":   {health.Prohibition{Text: message.New("Do not restart.")}, 1},
-		"unstated": {health.Prohibition{IsUnstated: true}, 2},
+		"stated":   {health.RestartBan{Text: message.New("Do not restart.")}, 1},
+		"unstated": {health.RestartBan{IsUnstated: true}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := evaluatorOf(t, nil)
-			e.report.checked.Prohibitions = health.Prohibitions{row.prohibition}
-			e.report.Findings = []Finding{{Class: Blocker, Gate: prohibitionID}, {Class: Blocker}}
-			e.mergeProhibition()
+			e.report.checked.RestartBans = health.RestartBans{row.prohibition}
+			e.report.Findings = []Finding{{Class: Blocker, Gate: restartBanID}, {Class: Blocker}}
+			e.mergeRestartBan()
 			if got := len(e.report.Findings); got != row.want {
-				t.Errorf("mergeProhibition leaves %d blockers, want %d", got, row.want)
+				t.Errorf("mergeRestartBan leaves %d blockers, want %d", got, row.want)
 			}
 		})
 	}
@@ -230,7 +230,7 @@ func TestReportUnhealthyCluster_Migration_Decisions(t *testing.T) {
 		{"a node is down", func(e *evaluator) { e.status.Unresponsive = []cluster.NodeID{5} }, healthID},
 		{"a node is impaired", func(e *evaluator) { e.status.Impaired = []cluster.NodeID{5} }, healthID},
 		{"a restart is forbidden", func(e *evaluator) {
-			e.report.checked.Prohibitions = health.Prohibitions{{Obstacle: health.RestartForbidden}}
+			e.report.checked.RestartBans = health.RestartBans{{Obstacle: health.RestartForbidden}}
 		}, healthID},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -94,7 +94,7 @@ func addCurrentState(p *page.Page, result *WhatIf) {
 // as captured. That is so if the verdict has an error or forbids something, or if the cluster needs
 // a repair whose cause the answer does not mention.
 func needsCurrentVerdict(result *WhatIf) bool {
-	if result.Current.Severity == lint.Error || result.Current.Forbidden() != "" {
+	if result.Current.Severity == lint.Error || result.Current.Prohibition() != "" {
 		return true
 	}
 	needsRepair := diagnosis.StatusSeverity(result.Before) > 0 || result.Obstacle == health.RestartForbidden

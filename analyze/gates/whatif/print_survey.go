@@ -52,7 +52,7 @@ func surveyHeadline(survey *FailureSurvey) string {
 }
 
 func addSurvey(p *page.Page, survey *FailureSurvey) {
-	isVerdictFirst := survey.Before.Service == health.Outage || len(survey.Prohibitions) > 0 || survey.Before.IsDataAtRisk()
+	isVerdictFirst := survey.Before.Service == health.Outage || len(survey.RestartBans) > 0 || survey.Before.IsDataAtRisk()
 	if !isVerdictFirst {
 		p.AddLine(surveyHeadline(survey)).IsHeadline = true
 	}

@@ -74,7 +74,7 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		}
 		status := health.AssessEvidence(builder.evidence)
 		builder.completeMembers(description.Loglet, status)
-		forbidden, forbidsCommands := planner.ProhibitionsOfLog(status, options.Loglet.Log())
+		forbidden, forbidsCommands := planner.ProhibitionOfLog(status, options.Loglet.Log())
 		description.Loglet.Prohibition, description.Loglet.forbidsCommands = forbidden.String(), forbidsCommands
 		if forbidden != nil {
 			description.Loglet.elsewhere = builder.faultsElsewhere(description.Loglet, status)

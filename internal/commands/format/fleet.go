@@ -92,7 +92,7 @@ func newFleetRow(options page.Options, result *diagnosis.Result) fleetRow {
 // reason, unless the other columns already imply that. dir is the directory of the capture.
 func describeCause(result *diagnosis.Result, dir string) string {
 	cause := wording.If(result.Verdict.Severity > 0, result.Verdict.Cause)
-	switch stated := result.Prohibitions.Stated(); {
+	switch stated := result.RestartBans.Stated(); {
 	case stated.Has(health.StartUnsafe):
 		cause += "; do not start or restart any node"
 	case stated.Has(health.SequencerNeeded):

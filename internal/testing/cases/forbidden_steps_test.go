@@ -24,14 +24,14 @@ func imperative(verbs string) *regexp.Regexp {
 	return regexp.MustCompile(`(?i)(^|[.,:] |then |and )(` + verbs + `) (N\d|it\b|them|each|all|one|that|the (node|stand-in))`)
 }
 
-// A report never forbids what its own steps ask. A prohibition that allows for the steps, or that an
+// A report never forbids what its own steps ask. A ban that allows for the steps, or that an
 // earlier step has ended, is no conflict.
 func checkNoStepIsForbidden(t *testing.T, r *checkedCapture) bool {
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
 		path := lists.Filter(steps, func(step actions.Step) bool { return step.Branch != skipped })
 		for i, step := range path {
-			for _, p := range r.Prohibitions.Stated() {
+			for _, p := range r.RestartBans.Stated() {
 				if p.Text != nil && forbidsDowntime(r.Health, p, step, path[:i]) {
 					t.Errorf("step %d (%s) says %q, against %q", step.Number, step.Action, step.Do, p.Text)
 				}
@@ -43,7 +43,7 @@ func checkNoStepIsForbidden(t *testing.T, r *checkedCapture) bool {
 			}
 		}
 	}
-	return len(steps) > 0 && r.Verdict.Forbidden() != ""
+	return len(steps) > 0 && r.Verdict.Prohibition() != ""
 }
 
 // commandsByBan has the safeguards that forbid a command outright, with a pattern for that command.
@@ -56,7 +56,7 @@ var commandsByBan = map[string]*regexp.Regexp{
 }
 
 // forbidsDowntime reports whether p forbids a stop or a restart that step asks for after earlier.
-func forbidsDowntime(status *health.Status, p health.Prohibition, step actions.Step, earlier []actions.Step) bool {
+func forbidsDowntime(status *health.Status, p health.RestartBan, step actions.Step, earlier []actions.Step) bool {
 	words, nodes := step.FullInstruction(), step.Args.Nodes
 	restarts := asksForRestart.MatchString(words) || !step.Downtime.IsZero() && !step.Downtime.Permanent
 	if p.Condition == health.SequencerNeeded {
@@ -68,7 +68,7 @@ func forbidsDowntime(status *health.Status, p health.Prohibition, step actions.S
 		isDone[done.Action] = true
 	}
 	isSpared := p.SparesUnresponsive && len(nodes) > 0 && lists.All(nodes, status.IsUnresponsive)
-	concernsNodes := len(health.Prohibitions{p}.Against(nodes...)) > 0
+	concernsNodes := len(health.RestartBans{p}.Against(nodes...)) > 0
 	return restarts && concernsNodes && !isSpared && !hasEnded(p, status, isDone)
 }
 
@@ -84,7 +84,7 @@ func haveMoved(logs []cluster.LogID, steps []actions.Step) bool {
 
 // isExcepted reports whether p names each of nodes as an exception, and is right to: the node returns
 // or has foreign data, and runs no needed sequencer.
-func isExcepted(status *health.Status, p health.Prohibition, nodes []cluster.NodeID) bool {
+func isExcepted(status *health.Status, p health.RestartBan, nodes []cluster.NodeID) bool {
 	_, exception, _ := strings.Cut(p.Text.String(), "exception")
 	named := strings.FieldsFunc(exception, func(r rune) bool { return strings.ContainsRune(" ,.", r) })
 	return len(nodes) > 0 && lists.All(nodes, func(id cluster.NodeID) bool {

@@ -22,13 +22,13 @@ import (
 )
 
 // If check forbids a restart, its verdict says so, and no other command allows or prints that restart.
-func checkGatesObeyProhibitions(t *testing.T, r *checkedCapture) bool {
-	stated := r.Prohibitions.Stated()
+func checkGatesObeyRestartBans(t *testing.T, r *checkedCapture) bool {
+	stated := r.RestartBans.Stated()
 	if len(stated) == 0 || !r.Health.IsAssessed() {
 		return false
 	}
 	hasWiderBan := strings.Contains(r.Verdict.Safeguards, "do not start, stop or restart any node")
-	if r.Verdict.Prohibition == "" && !hasWiderBan {
+	if r.Verdict.RestartBan == "" && !hasWiderBan {
 		t.Errorf("the verdict %q has no prohibition, want one for %s", r.Verdict.Text(), stated.Worst())
 	}
 	checkNoForbiddenRestart(t, "check", stated, r, slices.Concat(r.Steps, r.LaterSteps))
@@ -61,9 +61,9 @@ func checkGatesObeyProhibitions(t *testing.T, r *checkedCapture) bool {
 // restart of the node id is forbidden. A gate that rejects its input allows nothing.
 func checkOtherGatesRefuse(t *testing.T, r *checkedCapture, id cluster.NodeID) {
 	t.Helper()
-	stated := r.Prohibitions.Stated()
+	stated := r.RestartBans.Stated()
 	if survey, err := whatif.NewFailureSurvey("", r.Capture, rules.All(), nil); err == nil {
-		if got, want := survey.Current.Prohibition, r.Verdict.Prohibition; got != want {
+		if got, want := survey.Current.RestartBan, r.Verdict.RestartBan; got != want {
 			t.Errorf("the survey has the prohibition %q, want %q", got, want)
 		}
 	}
@@ -96,9 +96,9 @@ func runningNodesRestartedBy(r *checkedCapture, step actions.Step) []cluster.Nod
 	})
 }
 
-// checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition, in
+// checkNoForbiddenRestart fails if a step restarts a node before the repair of a ban, in
 // either branch of the plan.
-func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibitions, r *checkedCapture, steps []actions.Step) {
+func checkNoForbiddenRestart(t *testing.T, command string, stated health.RestartBans, r *checkedCapture, steps []actions.Step) {
 	t.Helper()
 	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
 		isDone := make(map[actions.Kind]bool)
@@ -122,9 +122,9 @@ var lastStoreRepairs = map[integrity.StoreDefectKind]actions.Kind{
 	integrity.StoreLostEncoding: actions.RestoreContentEncoding,
 }
 
-// hasEnded reports whether the actions in isDone have ended the prohibition p of the cluster
+// hasEnded reports whether the actions in isDone have ended the ban p of the cluster
 // status.
-func hasEnded(p health.Prohibition, status *health.Status, isDone map[actions.Kind]bool) bool {
+func hasEnded(p health.RestartBan, status *health.Status, isDone map[actions.Kind]bool) bool {
 	if p.Obstacle == health.StoreDefect {
 		return lists.All(status.StoreDefects, func(d integrity.StoreDefect) bool { return isDone[lastStoreRepairs[d.Kind]] })
 	}
@@ -132,12 +132,12 @@ func hasEnded(p health.Prohibition, status *health.Status, isDone map[actions.Ki
 	return len(p.Repairs) > 0 && isDone[p.Repairs[0].Kind] && !slices.Contains(repairNothing, p.Repairs[0].Kind)
 }
 
-// The prohibitions are decided before the plan, so the planner must not add a step with a new one.
-func checkWarningsAreProhibitions(t *testing.T, r *checkedCapture) (applies bool) {
+// The bans are decided before the plan, so the planner must not add a step with a new one.
+func checkWarningsAreRestartBans(t *testing.T, r *checkedCapture) (applies bool) {
 	for _, step := range r.Steps {
-		if _, forbids := planner.ProhibitionOf(invariant.ActionOf(step)); forbids {
+		if _, forbids := planner.RestartBanOf(invariant.ActionOf(step)); forbids {
 			applies = true
-			if !r.Prohibitions.Repairs().Has(step.Action) {
+			if !r.RestartBans.Repairs().Has(step.Action) {
 				t.Errorf("step %d (%s) forbids a restart, but is the repair of no prohibition", step.Number, step.Action)
 			}
 		}
@@ -154,7 +154,7 @@ func checkFirstRestartCanBeDone(t *testing.T, r *checkedCapture) (applies bool) 
 	}
 	for _, id := range runningNodesRestartedBy(r, steps[0]) {
 		applies = true
-		if against := r.ProhibitionsAgainst(id).Stated(); len(against) > 0 {
+		if against := r.RestartBansAgainst(id).Stated(); len(against) > 0 {
 			t.Errorf("the plan first restarts %v, which has the obstacle %s", id, against.Worst())
 		}
 		if got, want := r.UngatedRestartOf(id) != nil, r.Health.IsDataAtRisk(); got != want {

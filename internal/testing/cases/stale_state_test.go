@@ -85,7 +85,7 @@ func checkNoStepServesForeignState(t *testing.T, r *checkedCapture) bool {
 	if startsNodes.MatchString(r.Verdict.WithCaveats()) {
 		t.Errorf("the verdict asks for a start: %s", r.Verdict.WithCaveats())
 	}
-	if r.Verdict.Prohibition == "" {
+	if r.Verdict.RestartBan == "" {
 		t.Error("the verdict does not forbid restarts")
 	}
 	checkStartsNothing(t, stepsOfCheckAndRemovals(r))
@@ -99,7 +99,7 @@ func checkNoStepCreatesMissingLog(t *testing.T, r *checkedCapture) bool {
 	if !slices.ContainsFunc(r.Findings, lacksLog) {
 		return false
 	}
-	if r.Verdict.Prohibition == "" {
+	if r.Verdict.RestartBan == "" {
 		t.Error("the verdict does not forbid restarts")
 	}
 	steps := stepsOfCheckAndRemovals(r)
