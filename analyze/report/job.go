@@ -29,8 +29,7 @@ func (t *Tally) WithConfigFailure() *Tally {
 		return t
 	}
 	messages := lists.Map(t.ConfigErrors, func(e ConfigError) string { return e.Message })
-	reason := wording.If(t.Captures == 0, "nothing was checked, because ") + "the configuration has a mistake: " +
-		strings.Join(messages, "; ")
+	reason := wording.If(t.Captures == 0, "nothing was checked, because ") + ConfigMistake + ": " + strings.Join(messages, "; ")
 	failed := *t
 	failed.Failures = append(slices.Clip(t.Failures), analyze.CaptureFailure{
 		Capture:   cmp.Or(t.ConfigErrors[0].Pos.File, "configuration"),
@@ -45,14 +44,10 @@ const ConfigMistake = "the configuration has a mistake"
 // AddJobHeadline adds the first line of a report that is posted as the summary of a CI job. The
 // line says whether the job passes, followed by the given description of the result. passes is true
 // if all captures pass. If there are configErrors, the job fails nevertheless, and they are listed.
-// ConfigMistake then replaces a description that does not end with it.
+// The description should then include ConfigMistake.
 func AddJobHeadline(p *page.Page, passes bool, description string, configErrors []ConfigError) {
 	result := "failed"
-	if len(configErrors) > 0 {
-		if !strings.HasSuffix(description, ConfigMistake) {
-			description = ConfigMistake
-		}
-	} else if passes {
+	if passes && len(configErrors) == 0 {
 		result = "passed"
 	}
 	p.AddHeading(1, "restate-lint ", result, ": ", description)
