@@ -26,8 +26,8 @@ func (m model) WhyUnanswered(kind documents.Kind) string {
 	return ""
 }
 
-// ListGaps returns the gaps of the capture, followed by one for each failed request that has none.
-func ListGaps(status *health.Status) []documents.Gap {
+// listGaps returns the gaps of the capture, followed by one for each failed request that has none.
+func listGaps(status *health.Status) []documents.Gap {
 	capture := status.Evidence().Capture
 	gaps := analyze.ListGaps(capture.Snapshot)
 	for i := range status.FailedRequests {

@@ -163,7 +163,7 @@ func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *Remova
 		RestartBans: r.checked.RestartBans.Against(ids...).Stated(),
 		Nodes:       nodes,
 		Undecided:   r.undecided,
-		Gaps:        diagnosis.ListGaps(r.status),
+		Gaps:        r.checked.Gaps,
 	}
 	if r.needsLiveState {
 		report.requireLiveState()
