@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 )
 
 // This file decides how a report asks for a new capture. If the operator has run the capture script
@@ -38,10 +39,8 @@ func (r *Result) CapturePlace() string {
 // CaptureCommand returns the shell pipeline that captures the cluster again, through the same
 // address as r.Capture. It is for scripts, which cannot leave that to the operator.
 func (r *Result) CaptureCommand() string {
-	if r.ranCaptureScript() {
-		return "restate-lint capture --address " + planner.CaptureAddress(r.Capture) + " | sh"
-	}
-	return "restate-lint capture | sh"
+	address := planner.CaptureAddress(r.Capture)
+	return "restate-lint capture" + wording.If(address != "", " --address "+address) + " | sh"
 }
 
 // describeMissingInput returns the parts of a line that says how to capture the cluster again with

@@ -79,10 +79,7 @@ func (c *comparer) showsNewSnapshot(partition analyze.Entity) bool {
 // lostParkedReplica reports whether a node on which the partition was parked no longer has a
 // replica of it. The store on that node may still have the only copy of acknowledged writes.
 func (c *comparer) lostParkedReplica(partition analyze.Entity) bool {
-	replicas := c.after.liveFacts[partition]["replicas"].Nodes
-	return !lists.All(c.before.Facts[partition][ParkedFact].Nodes, func(id cluster.NodeID) bool {
-		return slices.Contains(replicas, id)
-	})
+	return !lists.IsSubset(c.before.Facts[partition][ParkedFact].Nodes, c.after.liveFacts[partition]["replicas"].Nodes)
 }
 
 // mayStillLackCopies reports whether f, a finding of the earlier state that a log server lacks its

@@ -175,7 +175,7 @@ func restartAdvice(result *WhatIf) string {
 		return "do not stop " + nodes + " before the cluster is repaired." + alsoOutage(result)
 	case health.AbsentNode:
 		absent := lists.Filter(result.AssumedDown, result.Before.IsAbsent)
-		return wording.JoinAnd(absent) + wording.Plural(len(absent), " is", " are") +
+		return wording.ListWithVerb(absent, "is", "are") +
 			" not registered in the cluster. The server that you mean may have a new id: select it by its name."
 	case health.PredictedOutage, health.TooLittleRedundancy:
 		return "stopping " + together + " would cause an outage of " + result.Loss.Describe() + "." +

@@ -63,7 +63,7 @@ func (m message) quotedFrom() string {
 // reasonSuffix returns reason preceded by a colon, or "" if reason is empty. quotedFrom is the place
 // of a reason that is a quote.
 func reasonSuffix(reason serverlog.Reason, quotedFrom string) string {
-	return wording.If(reason != "", ": "+string(reason)) + wording.If(quotedFrom != "", " ("+quotedFrom+")")
+	return wording.If(reason != "", ": "+string(reason)) + wording.Parenthesize(quotedFrom)
 }
 
 // With default settings, a node declares a peer dead after one second without gossip.
