@@ -49,11 +49,10 @@ func newRoute(status *health.Status, goals []remedies.Goal) route {
 	isDisplaced := make(map[cluster.NodeID]bool)
 	for _, goal := range goals {
 		for _, action := range goal.Actions {
-			if !definitionOf(action.Kind).displacesNodes() {
-				continue
-			}
-			for _, id := range action.Args.Nodes {
-				isDisplaced[id] = true
+			if definitionOf(action.Kind).displacesNodes() {
+				for _, id := range action.Args.Nodes {
+					isDisplaced[id] = true
+				}
 			}
 		}
 	}

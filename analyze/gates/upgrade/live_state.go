@@ -57,11 +57,10 @@ func warningOfRestarts(steps []actions.Step) message.Message {
 // stepsBeforeStop returns a copy of the steps that precede the first one which stops a node, or
 // which the operator takes while a node is stopped.
 func stepsBeforeStop(steps []actions.Step) []actions.Step {
-	end := slices.IndexFunc(steps, func(step actions.Step) bool {
-		return planner.StopsNodes(step.Action) || step.Action == actions.CheckVqueues
-	})
-	if end >= 0 {
-		steps = steps[:end]
+	for i, step := range steps {
+		if planner.StopsNodes(step.Action) || step.Action == actions.CheckVqueues {
+			return slices.Clone(steps[:i])
+		}
 	}
 	return slices.Clone(steps)
 }
