@@ -12,6 +12,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
@@ -152,14 +153,14 @@ func (r *rewriter) redactEnvironment(out []byte, service string, environment gjs
 	return fmt.Appendf(out, "[%s]", strings.Join(entries, ", "))
 }
 
-// redactEnvFile returns the redacted assignments of the variables in content that affect a server.
-func (r *rewriter) redactEnvFile(content []byte) []byte {
-	out := []byte("# variables\n")
-	for _, assignment := range serverconfig.Assignments(content) {
-		name, value, _ := strings.Cut(assignment, "=")
-		out = fmt.Appendf(out, "%s=%q\n", r.replaceVariableName(name), r.redactVariable(name, value))
+// unreadableManifest returns a manifest that cannot be read for the given cause: it has a syntax error,
+// or exceeds a limit.
+func unreadableManifest(cause documents.GapCause) []byte {
+	levels := 1
+	if cause == documents.Unsupported {
+		levels = 200
 	}
-	return out
+	return []byte("services:\n  restate:\n    image: " + strings.Repeat("[", levels) + "\n")
 }
 
 var (
