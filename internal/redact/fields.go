@@ -35,7 +35,7 @@ func (r *rewriter) redactJSON(out []byte, value gjson.Result, fields ruleSet, ru
 	case value.IsArray():
 		return r.redactArray(out, value, fields, rule)
 	case value.Type == gjson.String:
-		return appendString(out, value, r.redactString(rule, fields, value.Str))
+		return appendString(out, value, r.redactString(rule, value.Str))
 	case value.Type == gjson.Number && !rule.allowNumbers:
 		return append(out, '0')
 	}
@@ -57,7 +57,7 @@ func (r *rewriter) redactObject(out []byte, object gjson.Result, fields ruleSet,
 			name = r.pseudonym("secret", key.Str)
 			childRule = rule.forElement(key.Str)
 		case rule.keyRule != nil && !isFixedFieldOf(rule, childRule):
-			name = r.redactString(rule.keyRule, fields, key.Str)
+			name = r.redactString(rule.keyRule, key.Str)
 			childRule = rule.forElement(key.Str)
 		case childRule == nil && slices.Contains(variantFields, rule.name):
 			r.omittedFields++
@@ -128,7 +128,7 @@ func appendString(out []byte, original gjson.Result, redacted string) []byte {
 
 // redactString returns text if rule allows it, and otherwise its redacted form according to
 // rule.structure.
-func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) string {
+func (r *rewriter) redactString(rule *fieldRule, text string) string {
 	if text == "" || rule.allowed.MatchString(text) {
 		return text
 	}
@@ -151,7 +151,7 @@ func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) st
 		}
 	case "DOCUMENT":
 		if strings.HasPrefix(text, "{") && json.Valid([]byte(text)) {
-			return string(r.redactJSON(nil, gjson.Parse(text), fields, denyAll))
+			return string(r.redactJSON(nil, gjson.Parse(text), loadAllowlist().fields, denyAll))
 		}
 	case "MESSAGE":
 		redacted := cmp.Or(r.redactMessage(loadAllowlist().toolMessages, text), "not shown")

@@ -135,7 +135,7 @@ func (r *rewriter) redactEnvironment(out []byte, service string, environment gjs
 			assignment = key.Str + wording.If(value.Type != gjson.Null, "="+value.Str)
 		}
 		name, _, _ := strings.Cut(assignment, "=")
-		redacted := r.redactString(loadAllowlist().manifests["environment"], loadAllowlist().fields, assignment)
+		redacted := r.redactString(loadAllowlist().manifests["environment"], assignment)
 		entry := string(gjson.AppendJSONString(nil, redacted))
 		origin, isSetting := r.origins[serviceVariable{service, name}]
 		// a list may assign a variable twice

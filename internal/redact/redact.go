@@ -57,6 +57,7 @@ func New(original load.CaptureRef, producer string, keep ...string) (*Capture, e
 	}
 	redacted.OmittedFields = redactor.omittedFields
 
+	// verifySameReport explains the second copy.
 	twin := &rewriter{pseudonymizer: redactor.inOrder(), notice: notice, namedFiles: named}
 	twinFiles, err := twin.redactCapture(capture, files, keep)
 	if err != nil {

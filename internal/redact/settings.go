@@ -84,7 +84,7 @@ func (r *rewriter) redactSettingText(setting, text string) string {
 	case setting == "log-filter" && !strings.Contains(text, "["):
 		return r.replaceLogFilter(text)
 	}
-	return keepInvalid(text, r.redactString(rule, loadAllowlist().fields, text), isValid)
+	return keepInvalid(text, r.redactString(rule, text), isValid)
 }
 
 // neverSecretPattern matches values that cannot be secrets, including those that servers print in
