@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -29,7 +29,7 @@ func exportWith(t *testing.T, edits ...edit) *snapshots.Snapshot {
 		return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+10*index, index, params)
 	}
 	logs := `{"version":7,"logs":[[0,{"chain":[` + segment(0) + "," + segment(1) + `]}]]}`
-	capture, err := testsnapshot.ReadFiles(map[string]string{"nodes_config.json": nodes, "bifrost_config.json": logs})
+	capture, err := testcapture.ReadFiles(map[string]string{"nodes_config.json": nodes, "bifrost_config.json": logs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestWhyUnchecked_ClassifiesMistakesOfBothDocuments(t *testing.T) {
 	// withFile replaces the capture by one whose only file has the given text.
 	withFile := func(content string) edit {
 		return func(s *snapshots.Snapshot) {
-			capture, err := testsnapshot.ReadFiles(map[string]string{"export.json": content})
+			capture, err := testcapture.ReadFiles(map[string]string{"export.json": content})
 			if err != nil {
 				t.Fatal(err)
 			}

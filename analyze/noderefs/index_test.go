@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -70,7 +70,7 @@ func TestFind_RecordsReferencesOfEpochToRequestedNode(t *testing.T) {
 // readDocument returns the capture that consists of one exported document.
 func readDocument(t *testing.T, content string) *snapshots.Snapshot {
 	t.Helper()
-	capture, err := testsnapshot.ReadFiles(map[string]string{"export.json": content})
+	capture, err := testcapture.ReadFiles(map[string]string{"export.json": content})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,6 @@ import (
 
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -73,7 +72,7 @@ func callScript(t *testing.T, definitions, call, input string) (stdout, stderr s
 	_, script, _ := runCLI(t, nil, "capture")
 	script = strings.TrimSuffix(script, "main\n") + "export LC_ALL=C\n" + definitions + "\n" + call
 	var output, errors strings.Builder
-	command := exec.Command(testtool.Require(t, "sh"), "-c", script)
+	command := exec.Command(testpath.RequireTool(t, "sh"), "-c", script)
 	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(input), &output, &errors
 	if err := command.Run(); command.ProcessState == nil {
 		t.Fatal(err)
@@ -169,7 +168,7 @@ func captureWithPasswords(t *testing.T) (dir, registry string) {
 	t.Helper()
 	dir = t.TempDir()
 	archive := testpath.Captures("deployed/password.tar.gz")
-	if output, err := exec.Command(testtool.Require(t, "tar"), "-xzf", archive, "-C", dir).CombinedOutput(); err != nil {
+	if output, err := exec.Command(testpath.RequireTool(t, "tar"), "-xzf", archive, "-C", dir).CombinedOutput(); err != nil {
 		t.Fatalf("tar failed: %v\n%s", err, output)
 	}
 	return filepath.Join(dir, "capture"), filepath.Join(dir, "capture", "metadata", "schema_registry.json")
@@ -199,7 +198,7 @@ esac`)
 	writeProgram(t, filepath.Join(host, "rm"), "#!/bin/sh\nfind \"$TMPDIR\" -type f -exec cat {} + >>written 2>/dev/null\n"+
 		"PATH=${PATH#*:} exec rm \"$@\"")
 	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
-	command := exec.Command(testtool.Require(t, "sh"), "-s")
+	command := exec.Command(testpath.RequireTool(t, "sh"), "-s")
 	command.Env = append(os.Environ(), "CAPTURE="+original, "TMPDIR="+temporary, "PATH="+host+":"+os.Getenv("PATH"))
 	command.Dir, command.Stdin = host, strings.NewReader(script)
 	archive, err := command.Output()

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testtool"
+	"restate-lint/internal/testing/testpath"
 )
 
 // segmentsRestatectl imitates a cluster of the nodes N1 to N9, which have restarted except for N1. N8
@@ -111,7 +111,7 @@ func TestCaptureScript_AsksAboutSegmentsThatTheServerSequenced(t *testing.T) {
 func chooseSegments(t *testing.T, segments string) string {
 	t.Helper()
 	_, script, _ := runCLI(t, nil, "capture")
-	command := exec.Command(testtool.Require(t, "sh"), "-s")
+	command := exec.Command(testpath.RequireTool(t, "sh"), "-s")
 	command.Env = append(os.Environ(), "LC_ALL=C", "work="+t.TempDir(), "segments="+segments)
 	command.Stdin = strings.NewReader(strings.TrimSuffix(script, "main\n") + `
 		printf 'N%s 11\n' 3 4 5 6 7 >"$work/responsive"

@@ -12,7 +12,6 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 // forwardedRestatectl is a shell script that imitates restatectl behind a forwarded port: only
@@ -46,7 +45,7 @@ esac`
 // the capture in the directory original. It returns the directory of the new capture.
 func captureThroughForwardedPort(t *testing.T, restatectl, original string, flags ...string) string {
 	t.Helper()
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	dir := t.TempDir()
 	writeProgram(t, filepath.Join(dir, "restatectl"), restatectl)
 	writeProgram(t, filepath.Join(dir, "sleep"), "#!/bin/sh\n")
@@ -264,7 +263,7 @@ func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
 		t.Skip("runs the capture script in a shell")
 	}
 	t.Parallel()
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	dir := t.TempDir()
 	for name, script := range map[string]string{"restatectl": flakyRestatectl, "sleep": "#!/bin/sh\n"} {
 		writeProgram(t, filepath.Join(dir, name), script)

@@ -14,7 +14,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -169,7 +168,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 		"--snapshots", "s3://bucket/c", "--snapshots", "bucket", "--no-ingress-reads")
 	for _, shell := range []string{"dash", "bash", "busybox"} {
 		t.Run(shell, func(t *testing.T) {
-			testtool.Require(t, shell)
+			testpath.RequireTool(t, shell)
 			command, path := exec.Command(shell, "-s"), os.Getenv("PATH")
 			if shell == "busybox" { // use only busybox applets, as in a minimal container
 				path = t.TempDir()
@@ -334,7 +333,7 @@ func (r captureRun) canBePipedToCheck(t *testing.T) {
 // mistaken for a capture.
 func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 	t.Parallel()
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	var stderr, archive strings.Builder
 	command := exec.Command(shell, "-s")
@@ -353,7 +352,7 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 
 func TestCaptureScript_FailsIfTarFails(t *testing.T) {
 	t.Parallel()
-	testtool.Require(t, "sh")
+	testpath.RequireTool(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	for status, wantsFailure := range map[string]bool{"0": false, "2": true} {
 		t.Run("tar exits with "+status, func(t *testing.T) {
@@ -377,7 +376,7 @@ func TestCaptureScript_FallsBackToUnixSocket(t *testing.T) {
 		t.Skip("starts a shell many times")
 	}
 	t.Parallel()
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "n1"), 0o700); err != nil {
 		t.Fatal(err)
@@ -412,7 +411,7 @@ exit 1`
 // Only a request with --single-address makes a waiting server pass on the error of its metadata store
 // (Restate 1.7.12 and 1.8.1).
 func TestCaptureScript_RecordsStoreErrorOfWaitingServer(t *testing.T) {
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	dir := t.TempDir()
 	const waiting = `#!/bin/sh
 case "$RESTATECTL_ADDRESS $*" in
@@ -446,7 +445,7 @@ func TestCaptureScript_WaitsForFailureDetection(t *testing.T) {
 		t.Skip("starts a shell many times")
 	}
 	t.Parallel()
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	const survivor = `#!/bin/sh
 case "$RESTATECTL_ADDRESS $*" in
 *"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://n1/"},{"plain_node_id":"N2","address":"http://n2/"}]' ;;
@@ -493,7 +492,7 @@ func TestCaptureScript_GivesEveryHandshakeTime(t *testing.T) {
 		t.Skip("starts a shell many times")
 	}
 	t.Parallel()
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	dir := t.TempDir()
 	const logging = "#!/bin/sh\nset -f\necho $* >>\"$CALLS\"\n"
 	writeProgram(t, filepath.Join(dir, "restatectl"), logging)

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testtool"
+	"restate-lint/internal/testing/testpath"
 )
 
 // The copy of a configuration lacks comments, line breaks and secrets, so it must not hide a mistake
 // on which Restate exits. The expected value is the script's error.
 func TestCaptureScript_RefusesInvalidTOML(t *testing.T) {
-	testtool.Require(t, "awk")
+	testpath.RequireTool(t, "awk")
 	t.Parallel()
 	_, script, _ := runCLI(t, nil, "capture")
 	_, program, _ := strings.Cut(script, "print_toml_redactor() {\n\tcat <<-'AWK'\n")

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 // chdirToFleet changes to a directory with the archives fleet/a.tar.gz to fleet/g.tar.gz. All but
@@ -122,7 +121,7 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 // The jobs of the guide must report each archive exactly once. .ci/nightly tests its Spark job and
 // its query.
 func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
-	testtool.Require(t, "sh")
+	testpath.RequireTool(t, "sh")
 	guide := readFile(t, testpath.Module("docs/guides/checking-many-clusters.md"))
 	script := firstGroups("(?s)```bash\n(.*?)```", guide)[0]
 	chdirToFleet(t)

@@ -11,7 +11,6 @@ import (
 
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 // A ciRepository is a directory with the export captures/prod, in which the recipes of the CI guide run.
@@ -35,7 +34,7 @@ func (r ciRepository) replaceExport(export, script string) {
 
 func (r ciRepository) expectExit(script string, want int) {
 	r.t.Helper()
-	shell := exec.CommandContext(r.t.Context(), testtool.Require(r.t, "sh"), "-c", script)
+	shell := exec.CommandContext(r.t.Context(), testpath.RequireTool(r.t, "sh"), "-c", script)
 	shell.Dir = r.dir
 	shell.Env = append(os.Environ(), "CI=", "TMPDIR="+r.t.TempDir(), "GIT_CONFIG_GLOBAL="+os.DevNull)
 	if output, err := shell.CombinedOutput(); shell.ProcessState.ExitCode() != want {
@@ -55,8 +54,8 @@ func ciRecipe(t *testing.T, heading string) string {
 }
 
 func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
-	testtool.Require(t, "git")
-	testtool.Require(t, "jq")
+	testpath.RequireTool(t, "git")
+	testpath.RequireTool(t, "jq")
 	const commit = "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm export"
 	edits := testcapture.Extract(t, "testdata/members.tar.gz")
 	edited := func(name string) string { return filepath.Join(edits, name, "prod") }

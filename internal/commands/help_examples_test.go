@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 var (
@@ -58,7 +57,7 @@ func TestHelp_ExamplesWork(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	testtool.Require(t, "bash")
+	testpath.RequireTool(t, "bash")
 	files, err := filepath.Glob("help/*.txt")
 	if err != nil {
 		t.Fatal(err)

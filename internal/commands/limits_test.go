@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/oversized"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 )
 
 // BenchmarkRefusal in internal/testing/benchmarks runs the huge inputs.
 func TestRun_RefusalNamesTheLimitOfTheReference(t *testing.T) {
-	_, table, _ := strings.Cut(string(testfile.Read(t, testpath.Module("docs/reference/inputs.md"))), "## Large inputs")
+	_, table, _ := strings.Cut(string(testpath.ReadFile(t, testpath.Module("docs/reference/inputs.md"))), "## Large inputs")
 	_, table, _ = strings.Cut(table, "\n|")
 	table, _, _ = strings.Cut(table, "\n\n")
 	for _, input := range oversized.Inputs {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/internal/testing/testtool"
+	"restate-lint/internal/testing/testpath"
 )
 
 func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
@@ -29,7 +29,7 @@ func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
 }
 
 func TestMan_RendersWithoutWarnings(t *testing.T) {
-	groff := testtool.Require(t, "groff")
+	groff := testpath.RequireTool(t, "groff")
 	_, page, _ := runBuffered([]string{"man"})
 	cmd := exec.Command(groff, "-man", "-Tascii", "-ww", "-z")
 	cmd.Stdin = strings.NewReader(page)

@@ -14,7 +14,6 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 var (
@@ -71,7 +70,7 @@ func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
 }
 
 func TestPrometheus_PassesPromtool(t *testing.T) {
-	promtool := testtool.Optional(t, "promtool") // only the nightly installs it
+	promtool := testpath.OptionalTool(t, "promtool") // only the nightly installs it
 	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, testpath.Captures("restarts/first-node-alone/capture.tar.gz"))
 	for _, arguments := range []string{"check metrics", "check rules alerts.yml", "test rules alerts_test.yml"} {
 		command := exec.Command(promtool, strings.Fields(arguments)...)

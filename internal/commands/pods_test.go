@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/testing/testtool"
+	"restate-lint/internal/testing/testpath"
 )
 
 // kubectlWithOnePod imitates "kubectl exec POD -c CONTAINER -- COMMAND". As in a real pod, the command
@@ -45,7 +45,7 @@ func TestKubernetesGuide_PrintedCommandsReachThePod(t *testing.T) {
 			"another peer":     {"PEER=p1; restate deployments list", "p1|unset|restate|--yes|deployments|list|"},
 		} {
 			t.Run(shell+"/"+name, func(t *testing.T) {
-				testtool.Require(t, shell)
+				testpath.RequireTool(t, shell)
 				local, pod := t.TempDir(), t.TempDir()
 				for path, script := range map[string]string{
 					filepath.Join(local, "kubectl"):  kubectlWithOnePod,

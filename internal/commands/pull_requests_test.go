@@ -18,7 +18,6 @@ import (
 	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 // This file runs the shipped CI recipes on sample pull requests, and checks what a reviewer sees
@@ -386,7 +385,7 @@ func assertAgreesWithResult(t *testing.T, j job, passes bool) {
 }
 
 func TestWorkflow_ExplainsPullRequest(t *testing.T) {
-	testtool.Require(t, "bash")
+	testpath.RequireTool(t, "bash")
 	for name, p := range pullRequests() {
 		t.Run(name, func(t *testing.T) {
 			r := newRepository(t)
@@ -442,7 +441,7 @@ func (r repository) follow(p pullRequest, lines []string) {
 }
 
 func TestAction_CheckAgreesWithResult(t *testing.T) {
-	testtool.Require(t, "bash")
+	testpath.RequireTool(t, "bash")
 	for name, p := range pullRequests() {
 		t.Run(name, func(t *testing.T) {
 			r := newRepository(t)
@@ -474,7 +473,7 @@ func TestAction_CheckAgreesWithResult(t *testing.T) {
 }
 
 func TestAction_ArgumentsDecideResult(t *testing.T) {
-	testtool.Require(t, "bash")
+	testpath.RequireTool(t, "bash")
 	for name, test := range map[string]struct {
 		change    func(repository)
 		arguments string
@@ -547,7 +546,7 @@ func TestGoldenCheck_EveryFormatStatesProhibitions(t *testing.T) {
 }
 
 func TestWorkflow_ReportsFailedExport(t *testing.T) {
-	testtool.Require(t, "bash")
+	testpath.RequireTool(t, "bash")
 	r := newRepository(t)
 	steps := r.workflowSteps("export")
 	last := steps[len(steps)-1]

@@ -13,7 +13,6 @@ import (
 
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 // guideRestartLoop returns the lines of the guide's script for a rolling restart.
@@ -58,7 +57,7 @@ func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts the program many times")
 	}
-	shell := testtool.Require(t, "sh")
+	shell := testpath.RequireTool(t, "sh")
 	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
 	// The shell functions stand in for the cluster. A capture takes the next line of the file
 	// queue, and each wait takes 15 minutes.

@@ -22,7 +22,6 @@ import (
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testtool"
 )
 
 // TestMain puts the test binary into $PATH as restate-lint, for the scripts and for the other tests
@@ -100,7 +99,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                filepath.Join(repository, "internal/commands/testdata/script"),
 		RequireUniqueNames: true,
-		Condition:          testtool.ScriptCondition,
+		Condition:          testpath.ScriptCondition,
 		ContinueOnError:    true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {

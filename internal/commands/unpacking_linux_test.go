@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -20,7 +19,7 @@ func bytesRead(t *testing.T) (count int) {
 	if _, err := os.Stat(counters); err != nil {
 		t.Skip(err)
 	}
-	if _, err := fmt.Sscanf(string(testfile.Read(t, counters)), "rchar: %d", &count); err != nil {
+	if _, err := fmt.Sscanf(string(testpath.ReadFile(t, counters)), "rchar: %d", &count); err != nil {
 		t.Fatal(err)
 	}
 	return count

@@ -10,13 +10,13 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"restate-lint/internal/testing/testtool"
+	"restate-lint/internal/testing/testpath"
 )
 
 // GitHub does not count a cancelled job as a failure, and the earlier export still matches its
 // golden file.
 func TestWorkflow_FailsIfExportWasCancelled(t *testing.T) {
-	shell := testtool.Require(t, "bash")
+	shell := testpath.RequireTool(t, "bash")
 	var workflow struct {
 		Jobs map[string]struct {
 			Needs, If string
@@ -52,7 +52,7 @@ func TestWorkflow_FailsIfExportWasCancelled(t *testing.T) {
 
 // The job builds a stand-in for restate-lint, which prints the commit that it was built from.
 func TestGitLabJob_BuildsOnceForEachCommit(t *testing.T) {
-	shell := testtool.Require(t, "bash")
+	shell := testpath.RequireTool(t, "bash")
 	var pipeline struct {
 		Golden struct {
 			Script []string

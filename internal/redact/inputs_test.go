@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/redact"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )
@@ -58,7 +57,7 @@ func TestNew_AcceptsManifestsAloneAndInCapture(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			content := string(testfile.Read(t, path))
+			content := string(testpath.ReadFile(t, path))
 			for _, files := range []map[string]string{{name: content}, {name: content, "nodes_config.json": oneNodeConfig}} {
 				out := concatFiles(redactedFiles(t, files))
 				for _, word := range []string{"orders", "shop", "gateway", "scratch", "peers", "restate-cluster"} {

@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/internal/redact"
 	"restate-lint/internal/testing/ruletest"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -53,7 +52,7 @@ func TestNew_KeepsFormOfValues(t *testing.T) {
 // The verdict on each of these exports quotes the damaged value, or its position.
 func TestNew_AcceptsDamagedValues(t *testing.T) {
 	export := testpath.Module("snapshots/examples/removed-node/before")
-	logs := string(testfile.Read(t, export+"/bifrost_config.json"))
+	logs := string(testpath.ReadFile(t, export+"/bifrost_config.json"))
 	for intact, damaged := range map[string]string{
 		`"kind": "replicated"`: `"kind": "acme"`,
 		`\"nodeset\":`:         `\"nodeset\"acme`,
@@ -63,7 +62,7 @@ func TestNew_AcceptsDamagedValues(t *testing.T) {
 			t.Fatalf("the export lacks %s", intact)
 		}
 		out := concatFiles(redactedFiles(t, map[string]string{
-			"nodes_config.json":   string(testfile.Read(t, export+"/nodes_config.json")),
+			"nodes_config.json":   string(testpath.ReadFile(t, export+"/nodes_config.json")),
 			"bifrost_config.json": strings.Replace(logs, intact, damaged, 1),
 		}))
 		if strings.Contains(out, "acme") {

@@ -3,7 +3,7 @@ package blackbox_test
 import (
 	"testing"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/testing/testcapture"
 )
 
 func TestHasDamagedTopology_Decisions(t *testing.T) {
@@ -39,7 +39,7 @@ func TestHasDamagedTopology_Decisions(t *testing.T) {
 		"a document has another format": {map[string]string{nodesFile: intact, logsFile: `{"logs":[{"id":0}]}`}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, _ := testsnapshot.ReadFiles(test.files)
+			s, _ := testcapture.ReadFiles(test.files)
 			if got := s.HasDamagedTopology(); got != test.want {
 				t.Errorf("HasDamagedTopology() = %t, want %t; the gaps are %v", got, test.want, s.Gaps)
 			}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/lists"
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -43,7 +43,7 @@ func readFiles(files map[string]string) *snapshots.Snapshot {
 // document.
 func mustRead(t testing.TB, files map[string]string) *evidence.Capture {
 	t.Helper()
-	s, err := testsnapshot.ReadFiles(files)
+	s, err := testcapture.ReadFiles(files)
 	if err != nil {
 		t.Fatalf("ReadFiles(%q) failed: %v", slices.Sorted(maps.Keys(files)), err)
 	}

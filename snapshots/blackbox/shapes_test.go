@@ -11,21 +11,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/testing/testcapture"
 )
 
 var updateShapes = flag.Bool("update-shapes", false, "write what is read into the files of testdata/shapes")
 
 // Each txtar file in testdata/shapes is one capture, with a comment that describes the case. Its
-// file "want" is the expected output of testsnapshot.Dump for the other files.
+// file "want" is the expected output of testcapture.Dump for the other files.
 func TestRead_DocumentShapes(t *testing.T) {
 	for _, name := range filesMatching(t, "testdata/shapes/*.txtar") {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".txtar"), func(t *testing.T) {
 			files := readTxtar(t, name)
 			want := files["want"]
 			delete(files, "want")
-			s, err := testsnapshot.ReadFiles(files)
-			got := testsnapshot.Dump(t, s, err)
+			s, err := testcapture.ReadFiles(files)
+			got := testcapture.Dump(t, s, err)
 			if got == want {
 				return
 			}

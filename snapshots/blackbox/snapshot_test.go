@@ -14,7 +14,7 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/internal/testing/testfile"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -229,7 +229,7 @@ func TestLog_HeadTailAndOpenSegment(t *testing.T) {
 // unseekableSource returns a source whose file can only be read from its start.
 func unseekableSource(content string) *text.Source {
 	unchanged := func(r io.Reader) io.Reader { return r }
-	return text.NewSource(wrappedFS{testfile.MapFS(map[string]string{"x": content}), unchanged}, "x")
+	return text.NewSource(wrappedFS{testpath.MapFS(map[string]string{"x": content}), unchanged}, "x")
 }
 
 func TestSource_SHA256(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -30,7 +30,7 @@ var updateLive = flag.Bool("update-live", false, "write what is read into the fi
 // dumpLive renders the query results in s, one fact per line. If withPositions is false, the output
 // does not depend on the layout of the files.
 func dumpLive(t testing.TB, s *evidence.Capture, withPositions bool) string {
-	d := testsnapshot.Dumper{T: t}
+	d := testcapture.Dumper{T: t}
 	at := func(at text.Position) string {
 		if !withPositions {
 			return ""
@@ -109,7 +109,7 @@ func TestRead_QueryResults(t *testing.T) {
 					files[file.Name] = string(file.Data)
 				}
 			}
-			s, _ := testsnapshot.ReadFiles(files)
+			s, _ := testcapture.ReadFiles(files)
 			got := dumpLive(t, s, true)
 			if got == want {
 				return
@@ -173,12 +173,12 @@ func TestRead_JSONAndJSONLinesAreEquivalent(t *testing.T) {
 		if !ok {
 			t.Fatalf("%s is not an array of objects", path)
 		}
-		array, err := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
+		array, err := testcapture.ReadFiles(map[string]string{"a.json": string(data)})
 		if err != nil {
 			t.Errorf("reading %s as JSON failed: %v", path, err)
 			continue
 		}
-		byLine, err := testsnapshot.ReadFiles(map[string]string{"a.jsonl": string(lines)})
+		byLine, err := testcapture.ReadFiles(map[string]string{"a.jsonl": string(lines)})
 		if err != nil {
 			t.Errorf("reading %s as JSON Lines failed: %v", path, err)
 			continue
@@ -209,7 +209,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 		if table == "logs_tail_segments" {
 			table = "logs"
 		}
-		s, err := testsnapshot.ReadFiles(map[string]string{"anything.txt": string(data)})
+		s, err := testcapture.ReadFiles(map[string]string{"anything.txt": string(data)})
 		if err != nil {
 			t.Errorf("reading %s failed: %v", path, err)
 			continue
@@ -277,7 +277,7 @@ func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
 }
 
 func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
-	s, err := testsnapshot.ReadFiles(map[string]string{
+	s, err := testcapture.ReadFiles(map[string]string{
 		"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`,
 	})
 	if err != nil {
@@ -303,7 +303,7 @@ func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
 }
 
 func TestRead_NoTrimPointWithoutQueryResults(t *testing.T) {
-	s, err := testsnapshot.ReadFiles(map[string]string{
+	s, err := testcapture.ReadFiles(map[string]string{
 		"bifrost_config.json": `{"version":1,"config":null,"logs":[[0,{"chain":[[1,{"kind":"local","params":"1"}]]}]]}`,
 	})
 	if err != nil {
@@ -370,8 +370,8 @@ func FuzzReadLive(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, _ := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
-		if again, _ := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)}); dumpLive(t, s, true) != dumpLive(t, again, true) {
+		s, _ := testcapture.ReadFiles(map[string]string{"a.json": string(data)})
+		if again, _ := testcapture.ReadFiles(map[string]string{"a.json": string(data)}); dumpLive(t, s, true) != dumpLive(t, again, true) {
 			t.Error("two reads of the same input differ")
 		}
 		if s.Live == nil {
@@ -421,7 +421,7 @@ func checkIncreasing[T any](t *testing.T, list []T, less func(a, b T) bool) {
 
 // Only a limited number of the damaged rows before the first valid row are reported.
 func TestRead_LimitsGapsForDamagedRows(t *testing.T) {
-	s, _ := testsnapshot.ReadFiles(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
+	s, _ := testcapture.ReadFiles(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
 	gaps := slices.DeleteFunc(s.Gaps, func(g documents.Gap) bool { return g.Source == "" })
 	if len(gaps) < 1 || len(gaps) > 20 {
 		t.Errorf("1000 damaged rows caused %d gaps, want 1 to 20", len(gaps))
@@ -439,7 +439,7 @@ func TestTrimPoint_StaysWithinSegment(t *testing.T) {
 		offset uint32
 		want   cluster.LSN
 	}{{"0_0", 4294967295, 99}, {"0_0", 7, 16}, {"0_0", 90, 99}, {"0_1", 4294967295, 100 + 4294967295 - 1}} {
-		s, err := testsnapshot.ReadFiles(map[string]string{
+		s, err := testcapture.ReadFiles(map[string]string{
 			"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + segment(10, 0) + "," + segment(100, 1) + `]}]]}`,
 			"l.json": fmt.Sprintf(`[{"plain_node_id":"N1","loglet_id":%q,"trim_point":%d}]`, test.loglet, test.offset),
 		})

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -58,7 +58,7 @@ func TestProgress_OfLeader(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := testsnapshot.ReadFiles(map[string]string{
+			s, err := testcapture.ReadFiles(map[string]string{
 				"logs.json":    sampledLogs,
 				"samples.json": "[" + strings.Join(test.rows, ",") + "]",
 			})
@@ -104,7 +104,7 @@ func TestCapture_PaceOfWithoutSamples(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			record := fmt.Sprintf(`{"captured_at": "2026-12-24T00:00:00Z", "asked": [{"exit": 1, "error": %q,
 				"command": "restatectl sql --json SELECT 'N1' AS sampled_by, %s"}]}`, test.errorText, test.queryEnd)
-			s, err := testsnapshot.ReadFiles(map[string]string{"capture.json": record})
+			s, err := testcapture.ReadFiles(map[string]string{"capture.json": record})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -155,7 +155,7 @@ func TestCapture_PaceOf(t *testing.T) {
 		{"observer not trusted", []string{behindFor("N9")}, evidence.PaceNotSampled, 0},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s, err := testsnapshot.ReadFiles(map[string]string{"samples.json": "[" + strings.Join(test.rows, ",") + "]"})
+			s, err := testcapture.ReadFiles(map[string]string{"samples.json": "[" + strings.Join(test.rows, ",") + "]"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -178,7 +178,7 @@ func TestProgress_LimitsSamplesAndObservers(t *testing.T) {
 			leaderRow(observer, 1, 10, 10, "N1:1", 2, 1),
 			leaderRow(observer, 2+i/20*250, 13, 13, "N1:1", 2, 1))
 	}
-	s, err := testsnapshot.ReadFiles(map[string]string{"samples.json": strings.Join(rows, "\n")})
+	s, err := testcapture.ReadFiles(map[string]string{"samples.json": strings.Join(rows, "\n")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,7 +195,7 @@ func FuzzProgress(f *testing.F) {
 	f.Add(`[{"plain_node_id":"N1","partition_id":0,"ingress_read":"responded"},{"plain_node_id":"N1","partition_id":0,"ingress_read":"timed-out"}]`)
 	f.Add(replicaRow("N1", 1, "N1:1", "leader", 100) + "\n" + replicaRow("N1", 2, "N2:1", "follower", 90))
 	f.Fuzz(func(t *testing.T, data string) {
-		s, _ := testsnapshot.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": data})
+		s, _ := testcapture.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": data})
 		for _, gap := range s.Gaps {
 			if strings.Contains(gap.Reason, "internal error") {
 				t.Fatalf("found the gap %q, want no internal error", gap)

@@ -9,9 +9,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -26,7 +26,7 @@ func statusDump() []byte {
 // readDump reads content as the file a.json, and fails the test if it is rejected.
 func readDump(t *testing.T, content string) *evidence.Capture {
 	t.Helper()
-	s, err := testsnapshot.ReadFiles(map[string]string{"a.json": content})
+	s, err := testcapture.ReadFiles(map[string]string{"a.json": content})
 	if err != nil {
 		t.Fatalf("reading the status dump failed: %v", err)
 	}
@@ -86,7 +86,7 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 				t.Fatalf("the dump has no %s to replace", test.from)
 			}
 			s := readDump(t, strings.Replace(whole, test.from, test.to, 1))
-			if got := testsnapshot.Dump(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) {
+			if got := testcapture.Dump(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) {
 				t.Errorf("the capture lacks the gap %q:\n%s", test.gap, got)
 			}
 			if got := s.Live.Node(3).State; got != evidence.Dead {
@@ -99,7 +99,7 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 		if s.Live == nil {
 			t.Error("Live = nil, want the tables before the truncation")
 		}
-		if got, want := testsnapshot.Dump(t, s, nil), "truncated in the middle"; !strings.Contains(got, want) {
+		if got, want := testcapture.Dump(t, s, nil), "truncated in the middle"; !strings.Contains(got, want) {
 			t.Errorf("the capture lacks the gap %q:\n%s", want, got)
 		}
 	})
@@ -147,9 +147,9 @@ func FuzzStatusDump(f *testing.F) {
 	f.Add(whole[len(whole)-3000:])
 	f.Add([]byte(`{"written_by":"1","samples":[{"cluster_state":"IgQIARIA","tables":{"loglet_workers":{"Ok":[{}]}}}],"logs":{"version":1,"logs":[]}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, err := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
-		again, _ := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
-		if testsnapshot.Dump(t, s, err)+dumpLive(t, s, true) != testsnapshot.Dump(t, again, err)+dumpLive(t, again, true) {
+		s, err := testcapture.ReadFiles(map[string]string{"a.json": string(data)})
+		again, _ := testcapture.ReadFiles(map[string]string{"a.json": string(data)})
+		if testcapture.Dump(t, s, err)+dumpLive(t, s, true) != testcapture.Dump(t, again, err)+dumpLive(t, again, true) {
 			t.Error("two reads of the same input differ")
 		}
 	})

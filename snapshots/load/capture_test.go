@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/internal/testing/testfile"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
@@ -83,7 +83,7 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 		},
 	} {
 		t.Run(file, func(t *testing.T) {
-			fsys := testfile.MapFS(fileTree{file: test.content})
+			fsys := testpath.MapFS(fileTree{file: test.content})
 			_, err := load.Read(load.CaptureRef{Name: file, Files: []string{file}, FS: fsys})
 			if errorText(err) != test.wantReason {
 				t.Errorf("Read(file) error = %v, want %q", err, test.wantReason)

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/lists"
-	"restate-lint/internal/testing/testfile"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -117,7 +117,7 @@ func TestFind_LargeFolderMayBeCaptureOnlyWithExports(t *testing.T) {
 			for i := range load.MaxUnrelatedEntries {
 				files[fmt.Sprintf("history/%d/%s", i, file)] = ""
 			}
-			found, err := load.Loader{}.FindInFS(testfile.MapFS(files))
+			found, err := load.Loader{}.FindInFS(testpath.MapFS(files))
 			if err != nil {
 				t.Fatal(err)
 			}

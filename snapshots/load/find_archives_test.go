@@ -19,7 +19,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
@@ -301,7 +300,7 @@ func hashOf(t *testing.T, source *text.Source) string {
 
 func TestRead_RejectsFileThatIsCompressedTwice(t *testing.T) {
 	compressedTwice := compress(t, ".gz", compress(t, ".gz", smallNodes))
-	if s, err := load.ReadFS("x", testfile.MapFS(fileTree{"x.json": compressedTwice}), "x.json"); err == nil {
+	if s, err := load.ReadFS("x", testpath.MapFS(fileTree{"x.json": compressedTwice}), "x.json"); err == nil {
 		t.Errorf("ReadFS() returned %d documents, want an error", len(s.Documents))
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/internal/testing/testfile"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -15,7 +15,7 @@ import (
 func readTexts(files map[string]string) *evidence.Capture {
 	names := slices.Sorted(maps.Keys(files))
 	slices.Reverse(names) // capture.json need not be the first
-	capture, _ := load.ReadFS("test", testfile.MapFS(files), names...)
+	capture, _ := load.ReadFS("test", testpath.MapFS(files), names...)
 	return capture
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -79,7 +78,7 @@ func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 	} {
 		t.Run(layout, func(t *testing.T) {
 			for file, want := range exported {
-				s, err := readAll(testfile.MapFS(fileTree{filepath.Base(file): rearrange(want)}))
+				s, err := readAll(testpath.MapFS(fileTree{filepath.Base(file): rearrange(want)}))
 				if err != nil {
 					t.Fatalf("ReadFS(%s) failed: %v", file, err)
 				}
@@ -118,7 +117,7 @@ func TestPrintDocument_RejectsDamagedDocument(t *testing.T) {
 		"invalid unknown field": `{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := mustReadAll(t, testfile.MapFS(fileTree{"nodes_config.json": content}))
+			s := mustReadAll(t, testpath.MapFS(fileTree{"nodes_config.json": content}))
 			d := documentOf(t, s, documents.NodesConfig)
 			if d.Complete {
 				t.Error("Complete = true, want false")

@@ -18,7 +18,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/lists"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -280,7 +279,7 @@ type storeResult struct {
 // readEtcdctlOutput reads values from a file called "dump" with the output of etcdctl.
 func readEtcdctlOutput(t *testing.T, values etcdValues) storeResult {
 	t.Helper()
-	s, _ := readAll(testfile.MapFS(fileTree{"dump": makeEtcdctlOutput(values)})) // it may have no document
+	s, _ := readAll(testpath.MapFS(fileTree{"dump": makeEtcdctlOutput(values)})) // it may have no document
 	onlyStore(t, s)
 	result := storeResult{Gaps: sourceGaps(s)}
 	for _, d := range s.Documents {

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/internal/testing/testfile"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -102,7 +102,7 @@ func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *evidence.C
 	}
 	archive := &txtar.Archive{Files: extra}
 	add := func(name string, value any) {
-		archive.Files = append(archive.Files, txtar.File{Name: name, Data: testfile.JSON(t, value)})
+		archive.Files = append(archive.Files, txtar.File{Name: name, Data: testpath.JSON(t, value)})
 	}
 	names := object{}
 	for node := 1; node <= truth.nodes; node++ {
@@ -156,7 +156,7 @@ func (truth *groundTruth) chainAndRows(t *testing.T, log int, segments []segment
 			"loglet_id": uint64(log)<<32 | uint64(i), "sequencer": fmt.Sprintf("N%d:1", s.sequencer),
 			"replication": object{"node": min(truth.nodes, 2)}, "nodeset": nodeset,
 		}
-		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(testfile.JSON(t, params))}})
+		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(testpath.JSON(t, params))}})
 	}
 	return chain, loglets
 }

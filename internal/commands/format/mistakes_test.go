@@ -11,8 +11,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testsnapshot"
 )
 
 const nodesFile, logsFile = "nodes_config.json", "bifrost_config.json"
@@ -48,7 +48,7 @@ func checkWithSlips(t *testing.T, slips ...slip) *diagnosis.Result {
 		}
 		files[s.file] = strings.Replace(files[s.file], s.old, s.with, 1)
 	}
-	capture, err := testsnapshot.ReadFiles(files)
+	capture, err := testcapture.ReadFiles(files)
 	if err != nil {
 		t.Fatal(err)
 	}

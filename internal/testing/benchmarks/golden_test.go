@@ -12,7 +12,6 @@ import (
 	"testing/fstest"
 
 	"restate-lint/golden/goldentest"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -31,7 +30,7 @@ func writeGoldenCaptures(b *testing.B, dir, prefix string, capture func(int) fs.
 // BenchmarkRenamedCaptures compares golden check on renamed captures with the run in which they match.
 func BenchmarkRenamedCaptures(b *testing.B) {
 	export := testpath.Module("snapshots/examples/removed-node/before")
-	nodes, logs := testfile.Read(b, export+"/nodes_config.json"), testfile.Read(b, export+"/bifrost_config.json")
+	nodes, logs := testpath.ReadFile(b, export+"/nodes_config.json"), testpath.ReadFile(b, export+"/bifrost_config.json")
 	fingerprint := regexp.MustCompile(`"cluster_fingerprint": *\d+`)
 	for name, clusterCount := range map[string]int{"fixtures of one cluster": 1, "clusters": goldenCaptureCount} {
 		b.Run(name, func(b *testing.B) {

@@ -12,7 +12,6 @@ import (
 	"testing/fstest"
 
 	"restate-lint/internal/commands/format"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -148,7 +147,7 @@ func checkUnknownInEveryFormat(t *testing.T, question []string, export string) {
 			t.Errorf("the first line is %q, want the prefix %q", headline, want)
 		}
 		for _, f := range formats {
-			report := testfile.Read(t, filepath.Join(dir, f.Name))
+			report := testpath.ReadFile(t, filepath.Join(dir, f.Name))
 			for _, pattern := range forbidden {
 				if found := pattern.Find(report); found != nil {
 					t.Errorf("the format %s has %q:\n%s", f.Name, found, report)

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"restate-lint/internal/testing/testfile"
+	"restate-lint/internal/testing/testpath"
 )
 
 // A damaged export is a common reason to ask for help.
@@ -18,9 +18,9 @@ func TestRedact_AcceptsDamagedExports(t *testing.T) {
 			t.Parallel()
 			dir, output := t.TempDir(), filepath.Join(t.TempDir(), "shared.tar")
 			for _, file := range names {
-				mustWrite(t, filepath.Join(dir, file), testfile.Read(t, filepath.Join(export, file)))
+				mustWrite(t, filepath.Join(dir, file), testpath.ReadFile(t, filepath.Join(export, file)))
 			}
-			for damage, content := range damagedCopies(t, name, testfile.Read(t, filepath.Join(export, name))) {
+			for damage, content := range damagedCopies(t, name, testpath.ReadFile(t, filepath.Join(export, name))) {
 				mustWrite(t, filepath.Join(dir, name), content)
 				if got := run("redact", "-o", output, dir); got.exit != 0 {
 					t.Errorf("%s: redact exits with %d, want 0:\n%s", damage, got.exit, got.text)

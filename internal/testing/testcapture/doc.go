@@ -1,3 +1,4 @@
-// Package testcapture loads the captures of real clusters that are checked in as test data, for
-// the tests of packages that share them. Every function fails the test if a capture is unreadable.
+// Package testcapture loads captures for tests: those of real clusters that are checked in as test
+// data, and small ones from strings. A function that takes a testing.TB fails the test if a capture
+// is unreadable. For the tests of the readers, Dump renders what was read as text.
 package testcapture

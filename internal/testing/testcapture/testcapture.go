@@ -1,7 +1,9 @@
 package testcapture
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,6 +22,11 @@ func ReadFile(t testing.TB, path string) *evidence.Capture {
 		t.Fatal(err)
 	}
 	return ReadArchive(t, filepath.Base(path), archive)
+}
+
+// ReadFiles reads files as one capture, in name order.
+func ReadFiles(files map[string]string) (*evidence.Capture, error) {
+	return load.ReadFS("test", testpath.MapFS(files), slices.Sorted(maps.Keys(files))...)
 }
 
 // ReadArchive loads all files of archive as one capture with the given name.

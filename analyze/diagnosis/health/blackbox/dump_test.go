@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testdump"
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -71,7 +70,7 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			}
 			dumped := health.Assess(loadAsDump(t, testdump.Dump{Simultaneous: true}, capture))
 			dumped.Observed = nil // only the dump has samples
-			if diff := cmp.Diff(string(testfile.JSON(t, health.Assess(same))), string(testfile.JSON(t, dumped))); diff != "" {
+			if diff := cmp.Diff(string(testpath.JSON(t, health.Assess(same))), string(testpath.JSON(t, dumped))); diff != "" {
 				t.Errorf("status mismatch (-capture +dump):\n%s", diff)
 			}
 		})

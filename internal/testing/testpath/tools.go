@@ -1,4 +1,4 @@
-package testtool
+package testpath
 
 import (
 	"fmt"
@@ -9,19 +9,20 @@ import (
 	"testing"
 )
 
-// Require returns the path of the named Unix program. If the program is missing, Require skips the
-// test, or fails it if REQUIRE_TOOLS is set. The workflow ci.yml must install every such program.
-func Require(t testing.TB, name string) string {
+// RequireTool returns the path of the named Unix program. Testing this module requires only Go, so
+// it skips the test if the program is missing. CI sets REQUIRE_TOOLS, which makes the test fail
+// instead, so that none is skipped unnoticed. The workflow ci.yml must install every such program.
+func RequireTool(t testing.TB, name string) string {
 	t.Helper()
 	if _, err := find(name); err != nil && isRequired() {
 		t.Fatalf("REQUIRE_TOOLS is set, but %v", err)
 	}
-	return Optional(t, name)
+	return OptionalTool(t, name)
 }
 
-// Optional returns the path of a Unix program that CI does not install. If the program is missing,
-// it skips the test, even if REQUIRE_TOOLS is set.
-func Optional(t testing.TB, name string) string {
+// OptionalTool returns the path of a Unix program that CI does not install. If the program is
+// missing, it skips the test, even if REQUIRE_TOOLS is set.
+func OptionalTool(t testing.TB, name string) string {
 	t.Helper()
 	path, err := find(name)
 	if err != nil {

@@ -1,23 +1,15 @@
-package testsnapshot
+package testcapture
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testfile"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
-
-// ReadFiles reads files as one capture, in name order.
-func ReadFiles(files map[string]string) (*evidence.Capture, error) {
-	return load.ReadFS("test", testfile.MapFS(files), slices.Sorted(maps.Keys(files))...)
-}
 
 // Dump renders err and the metadata model of capture, one fact per line.
 func Dump(t testing.TB, capture *evidence.Capture, err error) string {

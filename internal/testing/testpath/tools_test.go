@@ -1,4 +1,4 @@
-package testtool
+package testpath
 
 import (
 	"runtime"
@@ -24,9 +24,9 @@ func TestMissingProgram(t *testing.T) {
 		lookUp             func(testing.TB, string) string
 		requireTools, want string
 	}{
-		"required, on a laptop": {Require, "", "skipped"},
-		"required, in CI":       {Require, "1", "failed"},
-		"optional, in CI":       {Optional, "1", "skipped"},
+		"required, on a laptop": {RequireTool, "", "skipped"},
+		"required, in CI":       {RequireTool, "1", "failed"},
+		"optional, in CI":       {OptionalTool, "1", "skipped"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("REQUIRE_TOOLS", test.requireTools)

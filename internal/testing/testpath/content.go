@@ -1,4 +1,4 @@
-package testfile
+package testpath
 
 import (
 	"encoding/json"
@@ -7,8 +7,8 @@ import (
 	"testing/fstest"
 )
 
-// Read returns the content of the file at path. It fails the test on an error.
-func Read(t testing.TB, path string) []byte {
+// ReadFile returns the content of the file at path. It fails the test on an error.
+func ReadFile(t testing.TB, path string) []byte {
 	t.Helper()
 	content, err := os.ReadFile(path)
 	if err != nil {
