@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"restate-lint/analyze/outcome"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )

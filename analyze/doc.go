@@ -5,9 +5,9 @@
 // docs/guides/using-the-go-api.md has a complete example.
 //
 // The packages in the subfolders belong to the core of restate-lint, like the engine, with three
-// exceptions. Package diagnosis adds the health of the cluster, a remediation plan and a verdict.
-// The packages in gates decide whether a change, such as an upgrade, is safe. The packages in
-// postmortem implement the commands for analyzing an incident. docs/architecture.md shows the tree.
+// exceptions. Package health assesses the cluster, the packages in repair plan the steps that
+// restore it, and package diagnosis joins both with the findings. docs/architecture.md shows the
+// tree.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package analyze

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )

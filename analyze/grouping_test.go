@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // resultWith returns a result with the findings. It sets the rule of each finding to the part of

@@ -7,8 +7,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // An origin holds extra details about a finding, which lint.Finding does not store. The engine

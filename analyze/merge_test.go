@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/text"
 )
 

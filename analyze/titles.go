@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // maxJoinedTitles is the largest number of different titles that are joined into the title of a

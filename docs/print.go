@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/page"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/text"
 )
 

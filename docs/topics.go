@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 //go:embed concepts.md guides/*.md

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

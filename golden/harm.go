@@ -3,7 +3,7 @@ package golden
 import (
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // A Harm is what the verdict on a capture says about the damage to its cluster. It does not depend

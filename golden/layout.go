@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

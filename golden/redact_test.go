@@ -18,8 +18,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
+	"restate-lint/snapshots/base/lists"
 )
 
 // mustDecodeRedactions formats list as a redactions file and decodes it.

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file decides whether the redactions still hide what they were written for.

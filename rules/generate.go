@@ -14,6 +14,6 @@ package rules
 // The golden files and the sample reports that are made with all rules.
 //go:generate go -C .. test ./golden -run ^TestCaptures_MatchGoldens$ -update
 //go:generate go -C .. test ./internal/commands/format -run ^(TestAnswer_MarkdownAndHTMLGoldens|TestFormats_ComprehensiveReport)$ -update
-//go:generate go -C .. test ./analyze/postmortem/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
-//go:generate go -C .. test ./analyze/gates/upgrade -run ^TestEvaluate_RealCaptures$ -update
-//go:generate go -C .. test ./analyze/gates/removable -run ^TestRemoval_RealCaptures$ -update
+//go:generate go -C .. test ./internal/postmortem/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
+//go:generate go -C .. test ./internal/gates/upgrade -run ^TestEvaluate_RealCaptures$ -update
+//go:generate go -C .. test ./internal/gates/removable -run ^TestRemoval_RealCaptures$ -update

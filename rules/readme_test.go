@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/gates/upgrade"
 	"restate-lint/rules"
 )
 
@@ -32,7 +32,7 @@ func TestReadme_ListsEveryRule(t *testing.T) {
 		}
 	}
 	addRows("docs", rules.All())
-	addRows("../analyze/gates/upgrade/docs", upgrade.GateRules())
+	addRows("../internal/gates/upgrade/docs", upgrade.GateRules())
 
 	readme, err := os.ReadFile("README.md")
 	if err != nil {

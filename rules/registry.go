@@ -9,8 +9,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/spelling"
 	"restate-lint/rules/logs"
 	"restate-lint/rules/metadata"
 	"restate-lint/rules/nodes"
@@ -18,6 +16,8 @@ import (
 	"restate-lint/rules/partitions"
 	"restate-lint/rules/services"
 	"restate-lint/rules/settings"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/spelling"
 )
 
 // declared lists every rule, by subject.

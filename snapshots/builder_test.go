@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/message"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 func TestUnlessEmpty_NeedsSomethingToActOn(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/message"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // An Instruction is one item in a list within a Step: either a check among its Preconditions, or

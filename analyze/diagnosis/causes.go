@@ -7,10 +7,10 @@ import (
 	"sync"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"

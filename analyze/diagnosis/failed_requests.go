@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )

@@ -1,8 +1,8 @@
 package diagnosis
 
 import (
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"

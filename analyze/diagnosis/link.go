@@ -6,10 +6,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/repair/planner"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

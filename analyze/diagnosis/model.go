@@ -1,7 +1,7 @@
 package diagnosis
 
 import (
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/repair/planner"
 	"restate-lint/snapshots/evidence"
 )
 

@@ -4,11 +4,11 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/repair/planner"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // This file decides how a report asks for a new capture. If the operator has run the capture script

@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/internal/testing/invariant"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"slices"
 
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
 )

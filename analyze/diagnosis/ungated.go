@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/planner"
-	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/sim"
+	"restate-lint/analyze/repair/planner"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/snapshots/cluster"
 )
 

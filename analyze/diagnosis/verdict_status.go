@@ -1,10 +1,10 @@
 package diagnosis
 
 import (
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // StatusVerdict returns a verdict that is based only on the status of a cluster, without any

@@ -3,7 +3,7 @@ package lint
 import (
 	"cmp"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // Active returns the segments, logs or partitions in f.Affected that are not suppressed. If the

@@ -1,6 +1,6 @@
 package lint
 
-import "restate-lint/internal/wording"
+import "restate-lint/snapshots/base/wording"
 
 // A RetiredRule is a built-in rule that no longer exists. Stored golden files and suppressions may
 // still refer to its id.

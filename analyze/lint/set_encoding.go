@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // unexplainedSuppression replaces every suppression in Set.Lines, which prints no reasons. Ranges

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -1,7 +1,7 @@
 package noderefs
 
 import (
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // A Tally counts untrimmed segments by their state. A segment is Undetermined if the input does not

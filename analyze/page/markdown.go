@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // Options control the human-readable formats. The zero value prints findings of every severity,

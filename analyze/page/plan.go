@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // A Plan is a remediation plan, arranged for printing. Most plans have a single part. A plan that

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // A Style is the emphasis or colour of a span. Its value is the CSS class in HTML output.

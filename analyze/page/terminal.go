@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // A terminalWriter renders the blocks of a page into a buffer as terminal text.

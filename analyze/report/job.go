@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text"
 )
 

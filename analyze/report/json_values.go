@@ -7,7 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // NewIdentity returns the names and the time of the capture that r is about.

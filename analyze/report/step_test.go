@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // The plan has the steps 1 and 2, which keep their numbers. IDOf appends any other step with the

@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // A Tally accumulates the totals of a report across its captures. The zero value is ready to use.

@@ -5,9 +5,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

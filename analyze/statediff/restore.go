@@ -1,6 +1,6 @@
 package statediff
 
-import "restate-lint/internal/wording"
+import "restate-lint/snapshots/base/wording"
 
 // A Restore is what the evidence proves about the returns of a cluster to an earlier state. It
 // chooses the words for diff, golden files and the timeline.

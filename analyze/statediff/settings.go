@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/defaults"
 	"restate-lint/snapshots/text"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/page"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // A narrowTest wraps a testing.T so that its messages fit a terminal of 80 columns. Its logging

@@ -2,7 +2,7 @@ package lookup
 
 import (
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // indexByCluster returns a function that selects the items that may be of a given cluster, in their

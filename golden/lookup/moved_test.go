@@ -13,7 +13,7 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // reportOf returns the report of a capture. state is the name of its cluster, followed by the rules

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"restate-lint/golden"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/text"
 )

@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // reportsOf returns an empty report for each capture of clusters, which has the name of its cluster.

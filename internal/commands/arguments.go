@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/internal/lists"
-	"restate-lint/internal/spelling"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/spelling"
+	"restate-lint/snapshots/base/wording"
 )
 
 // completionFlag is the last argument when a shell requests completion candidates.

@@ -8,13 +8,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/gates/upgrade"
-	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
 	"restate-lint/docs"
 	"restate-lint/internal/commands/format"
-	"restate-lint/internal/lists"
+	"restate-lint/internal/gates/upgrade"
 	"restate-lint/rules"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/compat"
 )
 
 // completionScripts holds one completion script per shell. The scripts call the program to get

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"restate-lint/analyze/page"
-	"restate-lint/internal/spelling"
+	"restate-lint/snapshots/base/spelling"
 	"restate-lint/snapshots/text"
 )
 

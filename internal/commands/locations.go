@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/load"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 )
 
 // A nodeSource is a real capture, with the files in it that list the nodes.

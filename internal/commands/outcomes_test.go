@@ -14,8 +14,8 @@ import (
 
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/commands/format"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/load"
 )
 

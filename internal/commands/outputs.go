@@ -14,8 +14,8 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands/format"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/safefile"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/load"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/commands/format"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file runs the shipped CI recipes on sample pull requests, and checks what a reviewer sees

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/analyze/gates/upgrade"
+	"restate-lint/internal/gates/upgrade"
 	"restate-lint/internal/testing/testpath"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
-	"restate-lint/internal/wording"
 	"restate-lint/rules"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/load"
 )
 

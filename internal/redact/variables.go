@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 

@@ -19,11 +19,11 @@ import (
 	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/safefile"
-	"restate-lint/internal/spelling"
-	"restate-lint/internal/wording"
 	"restate-lint/rules"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/safefile"
+	"restate-lint/snapshots/base/spelling"
+	"restate-lint/snapshots/base/wording"
 )
 
 // StarterFile is the configuration that "config init" writes. It changes no defaults, and shows

@@ -5,13 +5,13 @@ import (
 
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/repair/remedies"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )

@@ -3,9 +3,9 @@ package metadata
 import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots"

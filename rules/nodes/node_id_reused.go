@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/wording"
 )
 
 // hasFault reports whether the health assessment lists the node under a fault of one of the given

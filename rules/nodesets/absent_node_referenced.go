@@ -4,11 +4,11 @@ import (
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )

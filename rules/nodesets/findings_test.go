@@ -7,9 +7,9 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )

@@ -3,8 +3,8 @@ package partitions
 import (
 	"fmt"
 
-	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health/durability"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/text"

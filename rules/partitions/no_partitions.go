@@ -2,7 +2,7 @@ package partitions
 
 import (
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/documents"

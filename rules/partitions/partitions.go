@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"

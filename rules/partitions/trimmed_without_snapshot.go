@@ -5,10 +5,10 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/health/durability"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/repair/remedies"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/documents"
 )

@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )

@@ -3,7 +3,7 @@ package settings
 import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"

@@ -12,10 +12,10 @@ import (
 	"testing/fstest"
 	"time"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"

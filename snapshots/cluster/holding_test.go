@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // The Holding of a nodeset member is whether it still has its copies of the records. MayHoldCopies

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

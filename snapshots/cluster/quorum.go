@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // FMajority is the result of checking whether a set of responding nodes is an f-majority of a

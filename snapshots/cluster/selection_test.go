@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

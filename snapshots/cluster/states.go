@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // Class is the result of looking up a node id, such as a nodeset member, in the nodes

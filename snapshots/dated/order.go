@@ -3,7 +3,7 @@ package dated
 import (
 	"slices"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // SortSeries sorts the captures of each series by the time in their names. A series consists of the

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )

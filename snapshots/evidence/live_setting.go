@@ -10,7 +10,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"

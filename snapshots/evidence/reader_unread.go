@@ -8,10 +8,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/pasted"

@@ -16,9 +16,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // combine returns the final list of captures at and below dir, after joining the parts that belong

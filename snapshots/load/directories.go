@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"

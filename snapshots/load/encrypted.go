@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )

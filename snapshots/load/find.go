@@ -12,9 +12,9 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/load"
 )
 

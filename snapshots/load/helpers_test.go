@@ -9,8 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/stores"

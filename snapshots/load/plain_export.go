@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testrocksdb"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/load"
 )

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"

@@ -9,8 +9,8 @@ import (
 	"path"
 	"path/filepath"
 
-	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/safefile"
 )
 
 // maxStdinSize is the maximum number of bytes that are buffered from standard input or from a pipe.

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"sync"
 
-	"restate-lint/internal/safefile"
+	"restate-lint/snapshots/base/safefile"
 )
 
 // A decodedFile is an open file that is read through safefile.TextReader. It cannot seek.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"strconv"
 	"strings"
 

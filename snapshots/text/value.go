@@ -12,7 +12,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // ErrNotJSON is returned by Parse for text that is not valid JSON.

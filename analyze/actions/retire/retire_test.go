@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

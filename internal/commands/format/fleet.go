@@ -7,14 +7,14 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 const (

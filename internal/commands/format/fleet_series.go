@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/dated"
 )
 

@@ -10,9 +10,9 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/postmortem/timeline"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/internal/postmortem/timeline"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/postmortem/timeline"
+	"restate-lint/internal/postmortem/timeline"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/postmortem/timeline"
-	"restate-lint/internal/lists"
+	"restate-lint/internal/postmortem/timeline"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )

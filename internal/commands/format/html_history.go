@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/postmortem/timeline"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/internal/postmortem/timeline"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

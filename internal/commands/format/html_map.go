@@ -7,9 +7,9 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )

@@ -8,11 +8,11 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 )
 
 // junitFormat writes a test suite for each capture, with one test for the cluster status and one

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/health"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/gates/whatif"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/health"
+	"restate-lint/internal/gates/whatif"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

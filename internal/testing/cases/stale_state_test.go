@@ -8,11 +8,11 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/gates/removable"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
+	"restate-lint/internal/gates/removable"
 	"restate-lint/rules"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence"
 )
 

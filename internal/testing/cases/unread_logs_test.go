@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 )
 
 // withProse has one capture for each common kind of trouble.

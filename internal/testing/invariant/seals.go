@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/planner"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/repair/planner"
 	"restate-lint/internal/testing/sealsearch"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

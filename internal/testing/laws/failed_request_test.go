@@ -14,9 +14,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )

@@ -11,8 +11,8 @@ import (
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/load"
 )
 

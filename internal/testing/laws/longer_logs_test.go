@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/postmortem/timeline"
-	"restate-lint/internal/lists"
+	"restate-lint/internal/postmortem/timeline"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
+	"restate-lint/internal/postmortem/timeline"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 

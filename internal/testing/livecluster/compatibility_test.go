@@ -14,13 +14,13 @@ import (
 	"sync"
 	"testing"
 
-	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/compat"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 const (
-	compatibilityFile   = "../../../analyze/gates/upgrade/compat/table.tsv"
+	compatibilityFile   = "../../../snapshots/compat/table.tsv"
 	compatibilityHeader = "release\tprovisioned by\toptions\tcluster features\tpartition features\tstorage features\toutcomes\n"
 	vqueuesOption       = "experimental-enable-vqueues"
 	scopedObjectsOption = "experimental-enable-scoped-virtual-objects"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/recording"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file has the scenarios of a cluster that has grown from one node and was never trimmed, so that

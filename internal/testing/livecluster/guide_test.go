@@ -11,9 +11,9 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/diagnosis/planner"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/repair/planner"
 	"restate-lint/internal/testing/recording"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file follows "When a start can lose writes" and "When a disk is lost" in

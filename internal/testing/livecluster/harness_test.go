@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"restate-lint/internal/commands"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // restatectlVersion is the release of restatectl that is used with every server release.

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file changes auto-provision and metadata-client.addresses as the text of a step says. The

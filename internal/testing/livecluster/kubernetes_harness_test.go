@@ -21,7 +21,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // nodeVariable names the environment variable with the address at which pods reach the test process.

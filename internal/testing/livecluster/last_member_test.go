@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // In these scenarios, log servers are drained and removed before a trim. Their segments keep one

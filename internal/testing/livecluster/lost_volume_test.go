@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
+	"restate-lint/snapshots/base/lists"
 )
 
 // In these scenarios, one of three nodes loses its volume, and there is no snapshot repository yet.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/cluster"
 )

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/recording"
 )

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/postmortem/timeline"
+	"restate-lint/analyze/health"
+	"restate-lint/internal/postmortem/timeline"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/cluster"

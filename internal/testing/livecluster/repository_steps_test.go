@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file carries out the steps and the checks that give the workers a snapshot repository.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file has the set-ups of scenarios. They ask restatectl and the client, never restate-lint.

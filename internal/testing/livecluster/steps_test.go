@@ -15,8 +15,8 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
+	"restate-lint/snapshots/base/lists"
 )
 
 // errRefused means that a printed command that changes the cluster has failed.

@@ -15,10 +15,10 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/internal/lists"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 )
 
 // This file follows "If the trim is stuck" in docs/guides/last-resorts.md, with the scripts in docs.

@@ -11,7 +11,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/repair/planner"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -149,7 +149,7 @@ func TestActions_AreProvedByRecordings(t *testing.T) {
 			untested = append(untested, kind)
 		}
 	}
-	file := goldie.New(t, goldie.WithFixtureDir("../../../analyze/diagnosis/planner"), goldie.WithNameSuffix(".txt"))
+	file := goldie.New(t, goldie.WithFixtureDir("../../../analyze/repair/planner"), goldie.WithNameSuffix(".txt"))
 	file.Assert(t, "proved", proved)
 	t.Logf("%d actions are untested: %v", len(untested), untested)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/repair/planner"
 	"restate-lint/snapshots/cluster"
 )
 

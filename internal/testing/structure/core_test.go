@@ -10,7 +10,7 @@ import (
 
 // aboveCore names the folders that are no part of the core: the later layers of analyze, and the
 // readers of anything but metadata.
-var aboveCore = []string{"diagnosis", "gates", "postmortem", "evidence", "load", "archives", "linter"}
+var aboveCore = []string{"diagnosis", "repair", "health", "evidence", "load", "archives", "linter"}
 
 // isIn reports whether one of the folders in the path dir has one of names.
 func isIn(dir string, names ...string) bool {
@@ -95,7 +95,7 @@ func TestRules_AreAllListed(t *testing.T) {
 
 // A rule says what should be done. The planner decides in which order, and whether it is safe.
 func TestRules_DoNotImportThePlanner(t *testing.T) {
-	const planner = "analyze/diagnosis/planner"
+	const planner = "analyze/repair/planner"
 	readModuleFile(t, planner+"/plan.go") // fails if the planner has moved
 	forEachSourceFile(t, func(name string, source []byte) {
 		if strings.HasPrefix(name, "rules/") && slices.Contains(importedDirs(t, name, source), planner) {
@@ -107,7 +107,7 @@ func TestRules_DoNotImportThePlanner(t *testing.T) {
 // No suppression may open a gate, or hide from redact that a report has changed.
 func TestGatesAndRedact_CannotReadSuppressions(t *testing.T) {
 	all := dependencies(t)
-	for _, dir := range []string{"analyze/gates/whatif", "analyze/gates/removable", "analyze/gates/upgrade", "internal/redact"} {
+	for _, dir := range []string{"internal/gates/whatif", "internal/gates/removable", "internal/gates/upgrade", "internal/redact"} {
 		if !slices.Contains(all[dir], "analyze/diagnosis") {
 			t.Errorf("%s does not depend on analyze/diagnosis, want it to run rules", dir)
 		}

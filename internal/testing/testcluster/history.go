@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 )
 
 // A History is a cluster of five log servers and two logs that changes step by step.

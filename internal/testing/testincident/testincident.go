@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/postmortem/timeline"
+	"restate-lint/internal/postmortem/timeline"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -2,8 +2,8 @@ package inspect
 
 import (
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

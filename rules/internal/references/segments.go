@@ -8,9 +8,9 @@ import (
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/text"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text"
 )
 

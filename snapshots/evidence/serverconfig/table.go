@@ -9,7 +9,7 @@ import (
 
 	"github.com/xrash/smetrics"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )

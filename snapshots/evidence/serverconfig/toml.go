@@ -7,7 +7,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/safefile"
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/text"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"path"
 
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/internal/rocksdb"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"restate-lint/internal/lists"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/stores"
 )

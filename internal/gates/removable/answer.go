@@ -1,0 +1,102 @@
+package removable
+
+import (
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// Decide returns whether all nodes of the report may be removed or, for a report on a manifest,
+// whether that manifest may be applied. The reason is a sentence that can follow a colon. The
+// answer is never health.Wait.
+func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
+	nodes := make(map[RemovalVerdict][]cluster.NodeID)
+	for i := range r.Nodes {
+		nodes[r.Nodes[i].Verdict] = append(nodes[r.Nodes[i].Verdict], r.Nodes[i].Node)
+	}
+	manifest := r.Manifest
+	if manifest == nil {
+		manifest = new(ManifestMatch)
+	}
+	for _, loss := range manifest.LostRoles {
+		nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
+	}
+	// A change that removes no node may be the one that repairs the cluster, so its health is no
+	// obstacle.
+	removesNodes := len(r.Nodes) > 0
+	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Capture.Snapshot); {
+	case r.RestartBans.Worst() == health.UnsafeStart && len(nodes[RemovedTooEarly]) == 0:
+		return health.No, "do not change any node while " + describeLostWrites(r.RestartBans) + "."
+	case removesNodes && r.Status.Service == health.Outage:
+		return health.No, "do not remove any node during an outage."
+	case len(nodes[RemovedTooEarly]) > 0:
+		subject := wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are")
+		return health.No, subject + " already absent, but still referenced."
+	case len(r.RestartBans) > 0:
+		return health.No, "do not change any node while a restart is forbidden."
+	case len(nodes[RemovalBlocked]) > 0:
+		return health.No, "the cluster still depends on " + r.nameServers(nodes[RemovalBlocked]...) + "."
+	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
+		return health.No, "the cluster cannot do without all of " + r.nameServers(r.JointRemoval.Nodes...) + "."
+	case len(nodes[RemovalUndecided]) == len(r.Nodes) && len(manifest.LostRoles) == 0 && r.areAllRemoved():
+		return health.Undecided, wording.ListWithVerb(nodes[RemovalUndecided], "is", "are") +
+			" already removed, but the capture does not show whether anything still references " +
+			wording.Plural(len(r.Nodes), "it.", "them.")
+	case len(nodes[RemovalUndecided]) > 0 && !r.lacksOnlyLiveState:
+		undecided := wording.JoinOr(nodes[RemovalUndecided])
+		return health.Undecided, "the capture does not show whether the cluster depends on " + undecided + "."
+	// a node that no StatefulSet names may belong to one that the change deletes
+	case manifest.Unknown != "" || len(manifest.Unrelated)+len(manifest.UnknownRoles) > 0:
+		return health.Undecided, "the manifest does not show what would become of every node."
+	case removesNodes && r.Status.Inconclusive, unchecked != nil:
+		return health.Undecided, "the capture is incomplete."
+	case r.lacksOnlyLiveState:
+		return health.Undecided, "nothing in the metadata blocks the change."
+	case !removesNodes && len(r.Undecided) > 0:
+		return health.Undecided, "a part of the cluster was not checked."
+	case !removesNodes:
+		return health.Yes, "the change takes no node or role that the cluster depends on."
+	}
+	safe := nodes[RemovalSafe][:len(r.Nodes)] // without the nodes that only lose roles
+	return health.Yes, "nothing depends on " + r.nameServers(safe...) + "." + r.describeAbsent()
+}
+
+// nameServers lists nodes with the names by which the operator stops them.
+func (r *RemovalReport) nameServers(ids ...cluster.NodeID) string {
+	return message.NewNamer(r.Status.Evidence().Capture.Snapshot).List(ids...)
+}
+
+// areAllRemoved reports whether r has nodes, and all of them have been removed from the cluster.
+func (r *RemovalReport) areAllRemoved() bool {
+	return len(r.Nodes) > 0 && lists.All(r.Nodes, func(n NodeRemoval) bool { return n.Class == cluster.Removed })
+}
+
+// describeLostWrites returns a clause that says whether it is a start or a stop of a node that can
+// lose acknowledged writes. The caller must have checked that bans.Worst is
+// health.UnsafeStart.
+func describeLostWrites(bans health.RestartBans) string {
+	if bans.Has(health.StartUnsafe) || !bans.Has(health.SequencerNeeded) {
+		return "a start can lose acknowledged writes"
+	}
+	return "a stop can lose acknowledged writes"
+}
+
+// describeAbsent returns a sentence, with a leading space, that warns against stopping a server for
+// those nodes of r that are not registered. It returns "" if all are registered. A server with a
+// similar name may run under another id, and the answer "yes" does not apply to that server.
+func (r *RemovalReport) describeAbsent() string {
+	var absent []cluster.NodeID
+	for i := range r.Nodes {
+		if r.Nodes[i].Class != cluster.Registered {
+			absent = append(absent, r.Nodes[i].Node)
+		}
+	}
+	if len(absent) == 0 {
+		return ""
+	}
+	return message.Nodes(absent...).Format(
+		" {nodes} {has|have} already left the cluster, so do not stop any server for {this id|these ids}.").String()
+}

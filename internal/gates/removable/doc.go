@@ -1,0 +1,10 @@
+// Package removable decides from a capture whether nodes may leave a Restate cluster for good, for
+// the command removable. The nodes are selected by the operator (NewRemovalReport), or by a manifest
+// that no longer starts them (NewScaleDownReport). It builds on the cluster model of packages sim
+// and health.
+//
+// Read removable.go first. It records which evidence the capture lacks, collects the blockers of
+// each node, which are the reasons why the node cannot be removed yet (blockers.go), and plans the
+// steps that resolve them (plan.go). answer.go derives one answer from the verdicts on all nodes.
+// The report contains the results as data, and print.go formats them.
+package removable

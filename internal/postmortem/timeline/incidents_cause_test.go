@@ -1,0 +1,128 @@
+package timeline_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/postmortem/timeline"
+	"restate-lint/internal/testing/testincident"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// n3 leads the only partition and stops at 39.5 s. Each node restarts half a second after it stops.
+func TestCause_SimultaneousOrSequentialStops(t *testing.T) {
+	for _, test := range []struct {
+		name   string
+		n1, n2 float64 // when the node stops, in seconds
+		want   string
+	}{
+		{"all in turn", 36.5, 38, "n1, n2 and n3 were restarted one after another within 4 s."},
+		{"two in turn", 20, 38, "n2 and n3 were restarted one after another within 2 s."},
+		{"two at once", 20, 39.2, "n2 and n3 shut down on request at the same time."},
+		{"the others long before", 20, 25, "n3 shut down on request."},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			var logs []*serverlog.Log
+			for i, stopped := range []float64{test.n1, test.n2, 39.5} {
+				node, lines := i+1, []string{}
+				if node == 3 {
+					lines = append(lines, becameLeaderLine)
+				}
+				lines = append(lines,
+					fmt.Sprintf("%f INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
+						stopped),
+					fmt.Sprintf("%f INFO restate_server: Starting Restate Server 1.8.1 "+
+						"(20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n%d", stopped+0.5, node),
+					fmt.Sprintf("%f INFO restate_node: My Node ID is N%d:2 node_name=n%[2]d cluster_name=c",
+						stopped+0.6, node),
+					fmt.Sprintf("%f INFO restate_node: Restate node roles [worker | log-server] were started", stopped+0.7))
+				if node == 3 {
+					lines = append(lines, "45"+reelectedLine)
+				}
+				logs = append(logs, readLogOf(t, node, append(lines, lastLine)...)...)
+			}
+			if got := timeline.New(logs).Cause; !strings.HasPrefix(got, test.want) {
+				t.Errorf("Cause = %q, want it to begin with %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestCause_FailureDuringRestartOfPeer(t *testing.T) {
+	logs := append(readLog(t, becameLeaderLine, pauseLine, lastLine), readLogOf(t, 2,
+		"20.2 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
+		"20.9 INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n2",
+		"21 INFO restate_node: My Node ID is N2:2 node_name=n2 cluster_name=c",
+		"21.1 INFO restate_node: Restate node roles [worker | log-server] were started",
+		lastLine)...)
+	if got, want := timeline.New(logs).Cause, "n1 stalled while n2 restarted."; !strings.HasPrefix(got, want) {
+		t.Errorf("Cause = %q, want it to begin with %q", got, want)
+	}
+}
+
+// The cluster is available, but a service that it calls is down for some seconds, in one case
+// twice.
+func TestHeadline_NamesUnreachableService(t *testing.T) {
+	const fails = "%d WARN restate_invoker_impl: Invocation error, retrying in 1s. " +
+		"error=error when calling 'http://shop:9080/': Connection refused (os error 111)"
+	for _, test := range []struct {
+		name     string
+		failures []int // in seconds
+		want     string
+	}{
+		{"once", []int{20, 24, 29},
+			"The service at shop:9080 was unreachable from 07:00:20. The last error was at 07:00:29."},
+		{"twice", []int{20, 24, 29, 100, 105},
+			"The service at shop:9080 was unreachable from 07:00:20 to about 07:00:29, and again from 07:01:40."},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			lines := []string{becameLeaderLine}
+			for _, at := range test.failures {
+				lines = append(lines, fmt.Sprintf(fails, at))
+			}
+			lines = append(lines, "200 INFO restate_worker: Rebalancing the memory budget")
+			if got := timeline.New(readLog(t, lines...)).Headline; got != test.want {
+				t.Errorf("Headline = %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+// Server logs show that partitions were unavailable, but not that the metadata store was silent.
+func TestTimeline_ServerLogsKeepTheStoreAsACause(t *testing.T) {
+	const store = "metadata store"
+	namesStore := func(i *timeline.Incident) bool { return strings.Contains(i.Title, store) }
+	compared := 0
+	for _, rec := range []struct{ dir, captures string }{
+		{"outages/silent-store", "captures"},
+		{"outages/frozen-leader", "capture.tar.gz"},
+		{"two-outages.tar.zst", "full"},
+		{"many-incidents.tar.zst", "full"},
+		{"single.tar.zst", "captures"},
+	} {
+		dir := testpath.Captures("history/" + rec.dir)
+		captures := readCaptures(t, dir+"/"+rec.captures)
+		files := testincident.ReadFiles(t, dir)
+		for _, some := range append(slices.Collect(slices.Chunk(captures, 1)), captures) {
+			without := timelinesOf(nil, some...)
+			if len(without) == 0 || !strings.Contains(without[0].Headline, store) {
+				continue
+			}
+			for _, logs := range append(slices.Collect(slices.Chunk(files, 1)), files) {
+				compared++
+				with := timelinesOf(parseAll(t, logs), some...)[0]
+				// The logs may show a worse incident, which moves this one into the table.
+				if !strings.Contains(with.Headline, store) && !slices.ContainsFunc(with.Incidents[1:], namesStore) {
+					t.Errorf("%s, %d captures from %s, %d logs from %s: Headline = %q, want the store of %q",
+						rec.dir, len(some), some[0].name, len(logs), logs[0].Name, with.Headline, without[0].Headline)
+				}
+			}
+		}
+	}
+	if compared == 0 {
+		t.Error("no recording shows a fault of the metadata store")
+	}
+}

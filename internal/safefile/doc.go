@@ -1,4 +1,0 @@
-// Package safefile reads and writes files that users edit, commit and merge, such as goldens and
-// configuration files. It provides size-limited reads, atomic writes that stay inside a directory,
-// and detection of merge conflict markers.
-package safefile

@@ -1,3 +1,0 @@
-// Package wording formats numbers, lists, durations and shell arguments for English messages. All
-// packages that produce messages share it, so that their output is consistent.
-package wording
