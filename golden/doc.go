@@ -17,8 +17,8 @@
 //     files. Package lookup maps the paths of captures to the names of their files.
 //
 // Golden files outlive releases of restate-lint. Their format has its own version number, and
-// Decode reads every version since 3. A file also records the version of restate-lint that wrote
-// it, because a later release may reach other conclusions about the same capture. A comparison then
+// Decode reads every version. A file also records the version of restate-lint that wrote it,
+// because a later release may reach other conclusions about the same capture. A comparison then
 // mentions the new release as a possible cause of the difference.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.

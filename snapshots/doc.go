@@ -18,5 +18,8 @@
 // values, such as Snapshot.Origin, Snapshot.Cached, Snapshot.Partial and Log.TrimPoint. These
 // fields are zero if the capture consists only of exported documents.
 //
+// The folder snapshots is the lowest of the module, and imports no other. So its subfolder base also
+// holds the utilities that all folders share. docs/architecture.md shows the tree.
+//
 // The API of this package may change in any release. See docs/reference/stability.md.
 package snapshots

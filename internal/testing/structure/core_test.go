@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// aboveCore names the folders that are no part of the core: the later layers of analyze, and the
+// aboveCore names the folders that are no part of the core: the upper layers of analyze, and the
 // readers of anything but metadata.
 var aboveCore = []string{"diagnosis", "repair", "health", "evidence", "load", "archives", "linter"}
 
