@@ -18,8 +18,8 @@ import (
 // quotedValuePattern matches what may be a value within a message: a quotation, or a word.
 var quotedValuePattern = text.LazyRegexp(`"[^"]*"|[^\s"(),;\x60]+`)
 
-// InMessage returns message as it may be printed. An anchored pattern also matches a value in it.
-func (r Redactions) InMessage(message string) string {
+// inMessage returns message as it may be printed. An anchored pattern also matches a value in it.
+func (r Redactions) inMessage(message string) string {
 	if anchored := Redactions(lists.Filter(r, (*Redaction).isAnchored)); len(anchored) > 0 {
 		message = quotedValuePattern().ReplaceAllStringFunc(message, func(word string) string {
 			value := strings.Trim(word, `".:`)
@@ -40,10 +40,10 @@ func (r Redactions) inFinding(f *lint.Finding, fingerprint string) *lint.Finding
 	f.Fingerprint, f.Evidence = fingerprint, slices.Clone(f.Evidence)
 	f.Subject.NodeName = text.Untrusted(r.replace(string(f.Subject.NodeName)))
 	for _, message := range []*string{&f.Title, &f.Observed, &f.Expected, &f.Why} {
-		*message = r.InMessage(*message)
+		*message = r.inMessage(*message)
 	}
 	for i := range f.Evidence {
-		f.Evidence[i].Message = r.InMessage(f.Evidence[i].Message)
+		f.Evidence[i].Message = r.inMessage(f.Evidence[i].Message)
 	}
 	return f
 }
@@ -57,9 +57,9 @@ func (r Redactions) InProblem(p *analyze.Problem) *analyze.Problem {
 		return r.inFinding(f, r.redactFingerprint(statediff.RecordOf(f), nil))
 	}
 	p = new(*p)
-	p.Title, p.Causes = r.InMessage(p.Title), lists.Map(p.Causes, redact)
+	p.Title, p.Causes = r.inMessage(p.Title), lists.Map(p.Causes, redact)
 	p.Effects = lists.Map(p.Effects, func(g analyze.Group) analyze.Group {
-		g.Title, g.Findings = r.InMessage(g.Title), lists.Map(g.Findings, redact)
+		g.Title, g.Findings = r.inMessage(g.Title), lists.Map(g.Findings, redact)
 		return g
 	})
 	return p
@@ -70,8 +70,10 @@ func (r Redactions) InUnchecked(u *analyze.Unchecked) *analyze.Unchecked {
 	if u == nil || len(r) == 0 {
 		return u
 	}
-	mistakes := reworded(u.Mistakes, func(g documents.Gap) string { return r.InMessage(g.Reason) })
-	return &analyze.Unchecked{Cause: u.Cause, Reason: r.InMessage(u.Reason), Mistakes: mistakes}
+	u = new(*u)
+	u.Reason, u.Statements = r.inMessage(u.Reason), lists.Map(u.Statements, r.inMessage)
+	u.Mistakes = reworded(u.Mistakes, func(g documents.Gap) string { return r.inMessage(g.Reason) })
+	return u
 }
 
 // reworded returns a copy of mistakes in which each has the reason that the function returns.

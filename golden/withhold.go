@@ -76,7 +76,7 @@ func (c *Comparison) WithholdReason() {
 	if u == nil {
 		return
 	}
-	kept := &analyze.Unchecked{Cause: u.Cause, Reason: string(u.Cause) + ", " + detailsWithheld}
+	kept := &analyze.Unchecked{Cause: u.Cause, Reason: string(u.Cause) + ", " + detailsWithheld, Advice: u.Advice}
 	kept.Mistakes = reworded(u.Mistakes, func(g documents.Gap) string {
 		return cmp.Or(wording.If(g.Mistake == documents.CutOff, "the file is cut off"), detailsWithheld)
 	})
