@@ -191,10 +191,14 @@ func formatForFile(file string) string {
 // Files do not inherit the colors and width of a terminal on standard output.
 func (inv *invocation) openOutputs(options format.Options) error {
 	inv.hasOpenedOutputs = true
-	if err := inv.checkOutputsOutsideInputs(); err != nil {
-		return err
-	}
+	inputs := inv.protectedInputs(inv.inputs)
 	var errs *multierror.Error
+	for _, out := range inv.outputs {
+		errs = multierror.Append(errs, out.checkOutside(inputs))
+	}
+	if errs.ErrorOrNil() != nil {
+		return errs
+	}
 	for _, out := range inv.outputs {
 		errs = multierror.Append(errs, inv.openOutput(out, options))
 	}
@@ -209,17 +213,6 @@ func (inv *invocation) openOutputs(options format.Options) error {
 	inv.outputs = lists.Filter(inv.outputs, func(out *output) bool { return pathExists(out.path) })
 	inv.hasOpenedOutputs = false
 	return errs
-}
-
-// checkOutputsOutsideInputs returns a usage error for each output that would modify an input,
-// or replace other evidence.
-func (inv *invocation) checkOutputsOutsideInputs() error {
-	inputs := inv.protectedInputs(inv.inputs)
-	var errs *multierror.Error
-	for _, out := range inv.outputs {
-		errs = multierror.Append(errs, out.checkOutside(inputs))
-	}
-	return errs.ErrorOrNil()
 }
 
 // checkOutside returns a usage error if writing o would modify one of inputs, or replace other

@@ -250,10 +250,8 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 		return "", false
 	case len(forecast.Partitions) > 0 && len(forecast.Partitions) == len(m.Partitions):
 		return "all partitions", true
-	case len(forecast.Partitions) > 0 && forecast.Metadata:
-		return partitions + "; metadata" + more, true
 	case len(forecast.Partitions) > 0:
-		return partitions + more, true
+		return partitions + wording.If(forecast.Metadata, "; metadata") + more, true
 	case forecast.Metadata:
 		return "metadata" + more, true
 	case len(forecast.Logs) > 0:
