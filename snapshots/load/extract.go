@@ -35,16 +35,13 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
 func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
-	var sources []*text.Source
-	var unread []documents.Gap
-	parsed, err := readWithCache(capture, nil,
-		func(source *text.Source) { sources = append(sources, source) },
-		func(gap documents.Gap) { unread = append(unread, gap) })
+	var original reading
+	parsed, err := original.read(capture, nil)
 	if err != nil {
 		return nil, 0, err
 	}
 	result := extraction{isAdded: make(map[string]bool), remaining: maxExtractedSize}
-	for _, source := range sources {
+	for _, source := range original.texts {
 		if !parsed.Repository.IsElsewhere(source) {
 			result.add(string(source.Name), source)
 		}
@@ -53,7 +50,7 @@ func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 		listing := repository.ListCopies(capture.FS, capture.Files)
 		result.files = append(result.files, File{"snapshots/copied-files.txt", listing})
 	}
-	unread = slices.DeleteFunc(unread, func(gap documents.Gap) bool {
+	unread := slices.DeleteFunc(original.unread, func(gap documents.Gap) bool {
 		return gap.Cause == documents.Skipped && !gap.MayBeCapture // which does not affect the result
 	})
 	if len(parsed.Stores)+len(unread) > 0 {

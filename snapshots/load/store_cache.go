@@ -8,10 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/internal/storescan"
-	"restate-lint/snapshots/text"
 )
 
 // A StoreCache speeds up a caller that reads the captures of one search more than once. It caches
@@ -34,7 +32,7 @@ type scanKey struct{ absPath, files string }
 // Read parses a capture as the function Read does, but reuses cached stores. Several results for
 // one capture may therefore share their stores, which the caller must not modify.
 func (c *StoreCache) Read(capture CaptureRef) (*evidence.Capture, error) {
-	return readWithCache(capture, c, func(*text.Source) {}, func(documents.Gap) {})
+	return new(reading).read(capture, c)
 }
 
 // scan reads the stores in the given files of the capture. It uses the cache only if the files
