@@ -13,8 +13,8 @@ const (
 	maxMembers          int64 = 500_000   // files and directories per archive
 	// extracted bytes per compressed byte beyond 1 KiB, up to largeSizeLimit
 	maxSmallArchiveRatio int64 = 4 << 10
-	// reserveSize is the number of further bytes that the members of any archive may take together.
-	reserveSize int64 = 64 << 20
+	// extraSize is the number of further bytes that the members of any archive may take together.
+	extraSize int64 = 64 << 20
 )
 
 // An extractionBudget counts the bytes and members that may still be extracted from an archive,
@@ -22,7 +22,7 @@ const (
 //
 // A series of exports compresses almost without bound, because its files repeat each other. A bomb
 // does so too, but it does harm through one huge file. So the size of the archive limits each file,
-// and files that were read completely count against a separate allowance, reserveSize.
+// and files that were read completely count against a separate allowance, extraSize.
 type extractionBudget struct {
 	mu sync.Mutex
 	allowance
@@ -31,7 +31,7 @@ type extractionBudget struct {
 type allowance struct {
 	bytesLeft, membersLeft int64
 	level                  int64 // up to which refill raises bytesLeft
-	reserve                int64 // bytes
+	extraLeft              int64 // bytes of extraSize
 }
 
 // newBudget returns the budget for an archive file of size bytes. The limit rises steeply with
@@ -42,7 +42,7 @@ func newBudget(size int64) *extractionBudget {
 	limitIfSmall := baseSizeLimit + maxSmallArchiveRatio*beyond1KiB
 	limit := min(limitIfSmall, max(largeSizeLimit, maxCompressionRatio*size))
 	return &extractionBudget{allowance: allowance{
-		bytesLeft: limit, membersLeft: maxMembers, level: limit, reserve: reserveSize,
+		bytesLeft: limit, membersLeft: maxMembers, level: limit, extraLeft: extraSize,
 	}}
 }
 
@@ -79,15 +79,15 @@ func (b *extractionBudget) chargeMember() error {
 }
 
 // chargeWindow permanently deducts the window of a Zstandard decoder, and reports whether there was
-// room for it. The reserve pays for a window of the usual size.
+// room for it. A window of the usual size counts against extraSize.
 func (b *extractionBudget) chargeWindow(bytes int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
 	case b.bytesLeft < 0:
 		return false
-	case bytes <= min(usualZstdWindow, b.reserve):
-		b.reserve -= bytes
+	case bytes <= min(usualZstdWindow, b.extraLeft):
+		b.extraLeft -= bytes
 	case bytes <= b.bytesLeft:
 		b.bytesLeft, b.level = b.bytesLeft-bytes, b.level-bytes
 	default:
@@ -96,13 +96,13 @@ func (b *extractionBudget) chargeWindow(bytes int64) bool {
 	return true
 }
 
-// refill gives back the bytes that were charged so far, as long as the reserve lasts. Call it after
+// refill gives back the bytes that were charged so far, as long as extraSize lasts. Call it after
 // a file was read whole.
 func (b *extractionBudget) refill() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	bytes := min(b.level-b.bytesLeft, b.reserve)
-	b.bytesLeft, b.reserve = b.bytesLeft+bytes, b.reserve-bytes
+	bytes := min(b.level-b.bytesLeft, b.extraLeft)
+	b.bytesLeft, b.extraLeft = b.bytesLeft+bytes, b.extraLeft-bytes
 }
 
 // A meteredReader charges the bytes that it reads to a budget, and fails once the budget is

@@ -61,7 +61,7 @@ func (s *storage) add(source io.Reader) (content, error) {
 
 	ended, err := fill(buffer, source, min(maxSmallMemberBytes, maxMemoryBytes-s.memoryBytes))
 	if ended {
-		return s.keepInMemory(buffer), err
+		return s.keepInMemory(append([]byte{}, buffer.Bytes()...)), err
 	}
 	if s.file == nil && s.fileErr == nil {
 		s.file, s.fileErr = createTemporaryFile()
@@ -72,11 +72,10 @@ func (s *storage) add(source io.Reader) (content, error) {
 	// A buffer that doubles, and its copy, would take five times the limit.
 	limit := max(maxMemoryWithoutFile-s.memoryBytes, 0)
 	kept, err := io.ReadAll(io.MultiReader(buffer, io.LimitReader(source, limit+1-int64(buffer.Len()))))
-	s.memoryBytes += int64(len(kept))
 	if err == nil && int64(len(kept)) > limit {
 		err = noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", text.UnwrapPathError(s.fileErr)))
 	}
-	return content{memory: kept, size: int64(len(kept))}, err
+	return s.keepInMemory(kept), err
 }
 
 // loadIfSmall reads a whole uncompressed tar archive into memory, which saves several system calls
@@ -97,8 +96,7 @@ func fill(buffer *bytes.Buffer, source io.Reader, limit int64) (ended bool, err 
 	return err != nil || int64(buffer.Len()) <= limit, err
 }
 
-func (s *storage) keepInMemory(buffer *bytes.Buffer) content {
-	kept := append([]byte{}, buffer.Bytes()...)
+func (s *storage) keepInMemory(kept []byte) content {
 	s.memoryBytes += int64(len(kept))
 	return content{memory: kept, size: int64(len(kept))}
 }

@@ -172,8 +172,7 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 			header.mode = fs.ModeDir
 		}
 		content, err := file.Open()
-		err = cmp.Or(refusalOf(file), err)
-		if err != nil {
+		if err = cmp.Or(refusalOf(file), err); err != nil {
 			content = errReader{err}
 		}
 		err = visit(header, &meteredReader{content, budget})
