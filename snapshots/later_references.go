@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/internal/sorted"
 )
 
 // LaterReferences are the references to absent nodes that the two documents of a capture lack, and
@@ -50,11 +51,11 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 		if !slices.ContainsFunc(nodeset, hasLeft) && slices.Equal(nodeset, s.Logs.nodesetOf(loglet)) {
 			return false // the usual case: the table repeats the documents
 		}
-		isStored, isEffective := s.Logs.membersOf(loglet), effective.membersOf(loglet)
+		stored, inEffect := lists.SortedUnion(s.Logs.nodesetOf(loglet)), lists.SortedUnion(effective.nodesetOf(loglet))
 		for _, id := range nodeset {
-			if isAbsent(id) && (hasLeft(id) || !isStored(id)) && !s.noteIfJoined(id, pasted) {
+			if isAbsent(id) && (hasLeft(id) || !lists.HasSorted(stored, id)) && !s.noteIfJoined(id, pasted) {
 				found = true
-				if !isEffective(id) {
+				if !lists.HasSorted(inEffect, id) {
 					later.Unsettled = append(later.Unsettled, id)
 				}
 			}
@@ -83,8 +84,7 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 			later.Loglets = append(later.Loglets, loglet)
 		}
 	}
-	slices.SortStableFunc(later.Loglets, func(a, b *Loglet) int { return cmp.Compare(a.ID, b.ID) })
-	later.Loglets = slices.CompactFunc(later.Loglets, func(a, b *Loglet) bool { return a.ID == b.ID })
+	later.Loglets = sorted.Unique(later.Loglets, func(a, b *Loglet) int { return cmp.Compare(a.ID, b.ID) })
 	later.Unsettled = lists.SortedUnion(later.Unsettled)
 	later.NewMembers = s.Logs.withoutMembers(lists.SortedUnion(later.NewMembers))
 }
@@ -151,15 +151,6 @@ func (l *Logs) nodesetOf(id cluster.LogletID) []cluster.NodeID {
 		}
 	}
 	return nil
-}
-
-// membersOf returns a predicate for nodesetOf, which is fast for a nodeset of any length.
-func (l *Logs) membersOf(id cluster.LogletID) func(cluster.NodeID) bool {
-	members := lists.SortedUnion(l.nodesetOf(id))
-	return func(member cluster.NodeID) bool {
-		_, found := slices.BinarySearch(members, member)
-		return found
-	}
 }
 
 // endsBefore reports whether the given loglet was created after l was read. Restate never deletes a

@@ -6,11 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"restate-lint/snapshots/base/wording"
 	"strconv"
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/base/wording"
 )
 
 // MaxValueSize limits the size in bytes of a single JSON value that must be buffered whole.

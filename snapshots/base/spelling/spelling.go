@@ -32,11 +32,10 @@ func DidYouMeanName(input string, names []string) string {
 var negations = []string{"no", "none", "never", "nothing", "off", "false", "disabled"}
 
 // Nearest returns the first candidate that equals input, or else has it as a prefix, or else has the
-// smallest edit distance.
+// smallest edit distance. It returns "" if every distance exceeds len(input)/3+1.
 //
-// It returns "" if every distance exceeds len(input)/3+1. Input longer than 100
-// bytes is matched by prefix only. Letter case is ignored. A negation is near only to another one,
-// so that "none" suggests "never", and not "note".
+// Input longer than 100 bytes is matched by prefix only. Letter case is ignored. A negation is near
+// only to another one, so that "none" suggests "never", and not "note".
 func Nearest(input string, candidates []string) string {
 	if i := slices.IndexFunc(candidates, func(word string) bool { return strings.EqualFold(word, input) }); i >= 0 {
 		return candidates[i]
