@@ -14,7 +14,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/schema"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 
@@ -26,7 +25,7 @@ func (r *rewriter) redactJSON(out []byte, value gjson.Result, fields ruleSet, ru
 	switch {
 	case !r.chargeWork(1) || r.depth > maxJSONDepth:
 		return append(out, "null"...)
-	case rule.structure == "SECRET" && value.Str == schema.Mask:
+	case rule.structure == "SECRET" && value.Str == serverconfig.Redacted:
 		return append(out, value.Raw...)
 	case rule.structure == "SECRET" && rule.keyRule == nil:
 		return append(out, `"secret"`...)

@@ -55,7 +55,7 @@ func detectInvalidServerConfig(file *inputFile) decoder {
 		case config == nil || file.named:
 			r.addUnparsedSettings(file, err)
 		default:
-			file.unparsedSettings = err
+			file.hasUnparsedSettings = true
 			file.addContent(contentServerConfig)
 			r.capture.Configs = append(r.capture.Configs, config)
 		}
@@ -156,7 +156,7 @@ func (f *inputFile) settingsText() []byte {
 // because of err. A file without a mistake and within the limits, such as a template, is only skipped,
 // unless the user passed it as an argument.
 func (r *Reader) addUnparsedSettings(file *inputFile, err error) {
-	file.unparsedSettings = err
+	file.hasUnparsedSettings = true
 	gap := documents.Gap{Source: file.Name, Reason: err.Error(), Cause: documents.CauseOf(err)}
 	if syntax, ok := errors.AsType[*serverconfig.SyntaxError](err); ok {
 		file.HasSecrets = true

@@ -26,7 +26,7 @@ func (r *Reader) accountFor(file *inputFile) {
 	if len(file.contents) > 0 {
 		// PowerShell's >> appends UTF-16 to a file of any encoding.
 		nul := bytes.IndexByte(file.whole, 0)
-		isReadToEnd := slices.Contains(file.contents, contentServerLog) || file.unparsedSettings != nil
+		isReadToEnd := slices.Contains(file.contents, contentServerLog) || file.hasUnparsedSettings
 		if nul > 0 && !isReadToEnd && isGarbledInput(name, file.whole[nul-1:]) {
 			r.addLostOutput(file.Name, reasonNUL)
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -19,8 +18,7 @@ func (t *Table) Facts() []byte {
 	isPartial := t.Partial
 	switch t.Command {
 	case Status, NodesList, SQLNodes, LogServers:
-		lines = t.nodeFacts()
-		isPartial = isPartial || !slices.Contains(t.Columns, "NAME")
+		lines, isPartial = t.nodeFacts(), !t.listsAllNodes()
 	case LogsList, LogsDescribeExtra, SQLLogs, LogletInfo:
 		lines = t.logletFacts()
 	case LogsDescribe:

@@ -158,8 +158,7 @@ func (o *Output) addNodes(table *Table) {
 		o.nodesSource = table.Source
 		o.hasAllNodes = false
 	}
-	// Tables without names list only the log servers, or what a query or redaction left.
-	hasAll := !table.Partial && slices.Contains(table.Columns, "NAME")
+	hasAll := table.listsAllNodes()
 	for _, row := range table.Rows {
 		id, err := row.nodeID()
 		if full := len(o.nodes) == MaxEntries; err != nil || full {
@@ -171,6 +170,10 @@ func (o *Output) addNodes(table *Table) {
 	}
 	o.hasAllNodes = o.hasAllNodes || hasAll
 }
+
+// listsAllNodes reports whether a table of nodes has a row for each. Tables without names list only
+// the log servers, or what a query or redaction left.
+func (t *Table) listsAllNodes() bool { return !t.Partial && slices.Contains(t.Columns, "NAME") }
 
 // nodesVersion returns the version of the nodes configuration that a table of nodes shows, or 0.
 func (t *Table) nodesVersion() uint64 {

@@ -11,11 +11,9 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
-
-// Mask is the value that the capture script writes in place of a string that may be secret.
-const Mask = "<REDACTED>"
 
 // A Registry is the decoded schema registry: the services and their deployments. It keeps only what
 // rules need, and never the value of a header, a property or a URL component that may be secret.
@@ -212,7 +210,7 @@ func sortSecrets(secrets []Secret) {
 // value is masked. kind is the noun for such a field, such as "header".
 func findSecretFields(fields text.Value, kind, owner string) (secrets []Secret) {
 	fields.ForEach(func(name, value gjson.Result) bool {
-		isSecret := documents.IsSecretName(name.Str) && value.Str != Mask
+		isSecret := documents.IsSecretName(name.Str) && value.Str != serverconfig.Redacted
 		if fields.IsObject() && isSecret && len(secrets) < documents.MaxGaps {
 			secrets = append(secrets, Secret{
 				Description: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(),

@@ -16,9 +16,9 @@ import (
 // all earlier ones.
 const maxKeyTokens = 1 << 13
 
-// decodeTOML decodes content as Restate does: as TOML 1.0. It
-// returns ErrTemplate for a template that is not TOML, a *SyntaxError for any other mistake, and an
-// error that matches errors.ErrUnsupported if content exceeds a limit.
+// decodeTOML decodes content as Restate does: as TOML 1.0. It returns ErrTemplate for a template that
+// is not TOML, a *SyntaxError for any other mistake, and an error that matches errors.ErrUnsupported
+// if content exceeds a limit.
 func decodeTOML(content []byte) (table map[string]any, err error) {
 	if len(content) > maxFileSize {
 		return nil, text.Unsupportedf("larger than the limit of 4 MiB for a server configuration")

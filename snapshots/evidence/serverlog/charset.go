@@ -22,13 +22,13 @@ func newCharset(characters string) *charset {
 }
 
 // trimLeft returns text with all leading characters that are in the given set removed.
-func trimLeft[T string | []byte](text T, set *charset) T {
+func trimLeft(text string, set *charset) string {
 	for i := range len(text) {
 		if !set[text[i]] {
 			return text[i:]
 		}
 	}
-	return text[len(text):]
+	return ""
 }
 
 // cutWord splits text before its first delimiter. rest is empty if text has no delimiter.
