@@ -17,8 +17,8 @@
 //     operation until the repair is complete. Together they are the prohibition of a verdict.
 //   - A gate is a command that decides whether a change may go ahead, such as a restart.
 //   - An export is a file with one metadata document, as restatectl prints it. A gap is a part of
-//     the input that is missing or unreadable. Damage is a gap in an export that the user has to
-//     correct, or to export again.
+//     the input that is missing or unreadable. A mistake is a gap in an export that the user has
+//     to correct, or to export again.
 //
 // # Files
 //

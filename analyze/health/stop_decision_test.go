@@ -62,8 +62,8 @@ func TestDecide_Decisions(t *testing.T) {
 		{"no connection to a node, unstartable", both(has(NodesUnconnected), unstartable), No, CannotRestart},
 
 		{"restart forbidden, data at risk", both(forbidden, atRisk), No, RestartForbidden},
-		{"unstated prohibition", unstated, No, RestartForbidden},
-		{"unstated prohibition, node starting", both(unstated, starting), Wait, Recovering},
+		{"unstated ban", unstated, No, RestartForbidden},
+		{"unstated ban, node starting", both(unstated, starting), Wait, Recovering},
 		{"sequencer needed", needsSequencer, No, UnsafeStart},
 		{"sequencer needed, node starting", both(needsSequencer, starting), No, UnsafeStart},
 		{"start unsafe, outage", both(has(StartUnsafe), has(PartitionsUnavailable)), No, UnsafeStart},

@@ -139,7 +139,7 @@ type definition struct {
 	// or have foreign data. None of them may run the sequencer of a covered log.
 	isExemptFromStopBan bool
 
-	// Which restarts are forbidden until the step is done? See prohibitions.go.
+	// Which restarts are forbidden until the step is done? See restart_bans.go.
 
 	forbidsRestart restartScope
 	// restartBan, if not empty, is the sentence with which the verdict forbids those restarts.

@@ -65,7 +65,7 @@
 //   - repair_*.go each contain the preconditions and variants that belong to one repair.
 //   - plan_summary.go gives the steps their titles, and summarizes a plan for a short report.
 //
-// Three files are used without a plan: prohibitions.go finds the bans, safeguards.go finds
+// Three files are used without a plan: restart_bans.go finds the bans, safeguards.go finds
 // the safeguards, and objection.go explains why an action cannot be taken now.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.

@@ -89,10 +89,10 @@ func TestNewPlan_StopsForeignNodesExceptNeededSequencer(t *testing.T) {
 			}
 			ban := FindRestartBans(status, nil).WithExceptionsFor(plan.Steps).String()
 			if got, want := strings.Contains(ban, "stops or restarts N2."), test.wantStopped != nil; got != want {
-				t.Errorf("the prohibitions %q except N2: %t, want %t", ban, got, want)
+				t.Errorf("the bans %q except N2: %t, want %t", ban, got, want)
 			}
 			if !strings.Contains(ban, foreignDataBan) {
-				t.Errorf("the prohibitions are %q, want %q among them", ban, foreignDataBan)
+				t.Errorf("the bans are %q, want %q among them", ban, foreignDataBan)
 			}
 		})
 	}

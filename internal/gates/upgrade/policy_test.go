@@ -191,15 +191,15 @@ func TestHazards_Decisions(t *testing.T) {
 
 func TestMergeRestartBan_Decisions(t *testing.T) {
 	for name, row := range map[string]struct {
-		prohibition health.RestartBan
-		want        int
+		ban  health.RestartBan
+		want int
 	}{
 		"stated":   {health.RestartBan{Text: message.New("Do not restart.")}, 1},
 		"unstated": {health.RestartBan{IsUnstated: true}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := evaluatorOf(t, nil)
-			e.report.checked.RestartBans = health.RestartBans{row.prohibition}
+			e.report.checked.RestartBans = health.RestartBans{row.ban}
 			e.report.Findings = []Finding{{Class: Blocker, Gate: restartBanID}, {Class: Blocker}}
 			e.mergeRestartBan()
 			if got := len(e.report.Findings); got != row.want {
