@@ -47,9 +47,9 @@ func (s Store) CheckRedactions(r Redactions, comparisons []*Comparison) (mustWit
 	return len(errs) > 0, prefixErrors(s.fullPath(RedactionsFile), errs...)
 }
 
-// withoutThoseOfOtherFiles removes from unused the redactions that are meant for a capture that was
-// not compared: its golden file has the placeholder, or a match. The old file of a capture that seems
-// to have been renamed does not count.
+// withoutThoseOfOtherFiles removes from unused the redactions that belong to captures outside this
+// run. It searches their golden files for the placeholder of each redaction, and for text that its
+// pattern matches. It skips the old file of a capture that seems to have been renamed.
 func (s Store) withoutThoseOfOtherFiles(unused Redactions, comparisons []*Comparison) Redactions {
 	if len(unused) == 0 {
 		return nil
@@ -76,9 +76,9 @@ func (s Store) withoutThoseOfOtherFiles(unused Redactions, comparisons []*Compar
 	return unused
 }
 
-// unused returns the redactions that have matched nothing so far. A placeholder in a golden file
-// counts as a match, since the capture may be less complete than the file, unless another redaction
-// accounts for it.
+// unused returns the redactions that have matched nothing so far. A redaction whose placeholder is
+// in a golden file is not returned, since the capture may be less complete than the file. The
+// exception is a placeholder that it shares with a redaction that has matched.
 func (r Redactions) unused() Redactions {
 	return lists.Filter(r, func(redaction *Redaction) bool {
 		accounts := func(other *Redaction) bool {

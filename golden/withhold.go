@@ -69,8 +69,8 @@ func (d *Difference) WithoutNames() *Difference {
 
 const detailsWithheld = "details withheld"
 
-// WithholdReason is the part of WithholdNames for the reason why the capture was not checked. Of its
-// mistakes, only the positions remain.
+// WithholdReason removes all text of the capture from the reason why it was not checked. Of its
+// mistakes, only the positions remain. WithholdNames does this too.
 func (c *Comparison) WithholdReason() {
 	u := c.Unchecked
 	if u == nil {

@@ -159,10 +159,9 @@ func completeSteps(problem *analyze.Problem, plan []actions.Step) {
 	}
 }
 
-// dropUnrelatedSteps cuts the Steps of each finding that can wait after the last step that the
-// finding asks for. What follows in the plan repairs other problems, as does the step that ends the
-// plan, to which the planner assigns the goals that it leaves out. The arguments are the results of
-// link.
+// dropUnrelatedSteps shortens the Steps of the findings in the section "Can wait". Each list then
+// ends with the last step that its finding asks for, because later steps repair other problems.
+// first and later are the urgent steps of the plan, and those that can wait.
 func (index *goalIndex) dropUnrelatedSteps(first, later []actions.Step) {
 	if len(first)+len(later) == 0 {
 		return

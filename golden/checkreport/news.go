@@ -120,8 +120,9 @@ func (e *Entry) story() story {
 
 func (s story) isHarm() bool { return !s.harm.IsZero() || allNews[s.news].isHarm() }
 
-// rank returns the key that sorts the worst story first. A risk that is no news comes after the
-// harm that is.
+// rank returns the key that sorts the worst story first. An outage, lost data and a ban on starts
+// lead. A harmful change since the golden file follows, and then any other harm, such as a risk to
+// data that was already accepted.
 func (s story) rank() []int {
 	first := func(holds bool) int { return slices.Index([]bool{true, false}, holds) }
 	h := s.harm

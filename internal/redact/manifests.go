@@ -72,8 +72,9 @@ func (r *rewriter) redactManifests(content []byte, configs []*serverconfig.Serve
 // A configMapKey identifies a value in a ConfigMap or, without a key, all of its values.
 type configMapKey struct{ configMap, key string }
 
-// learnUses records the variable that each value of a ConfigMap defines in value, which is a part of a
-// manifest. For a whole ConfigMap, it records the prefix of the variables.
+// learnUses searches value, a part of a manifest, for references to ConfigMaps. For a reference to
+// one key, it records the name of the variable. For a whole ConfigMap, it records the prefix of the
+// variables.
 func (r *rewriter) learnUses(value gjson.Result) {
 	if !value.IsObject() && !value.IsArray() || !r.chargeWork(1+len(value.Raw)/100) {
 		return

@@ -65,8 +65,9 @@ func (r *rewriter) redactSettingValue(setting string, value any) any {
 	return value
 }
 
-// redactSettingText redacts the string value of a setting. The value of a setting that may be secret is
-// dropped, whatever its form. Restate rejects the result if it rejects text.
+// redactSettingText redacts the string value of a setting. The value of a setting that may be
+// secret is dropped, whatever its form. An invalid value stays invalid, so that the copy has the
+// same findings.
 func (r *rewriter) redactSettingText(setting, text string) string {
 	known, rule := serverconfig.LookupSetting(setting), loadAllowlist().settings.forSetting(setting)
 	isValid := func(text string) bool { return known == nil || !known.Rejects(text) }

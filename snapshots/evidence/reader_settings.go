@@ -108,8 +108,8 @@ func detectDeployment(file *inputFile) decoder {
 	return manifestDecoder(file, servers, err)
 }
 
-// mayHaveSettings reports whether the file name, which starts with head, may be a server
-// configuration or a manifest although nobody has named it.
+// mayHaveSettings reports whether a file that was found in a folder may be a server configuration
+// or a manifest. name is its name, and head its first bytes.
 func mayHaveSettings(name string, head []byte) bool {
 	return hasConfigExtension(name) || path.Ext(name) == ".json" && !documents.IsInputFileName(name) && hasManifestKeys(head)
 }

@@ -51,7 +51,8 @@ func (r *Reader) accountFor(file *inputFile) {
 	}
 }
 
-// nameTextFault gives gap the true cause, if it says only that nothing was recognized in file.
+// nameTextFault replaces the reason of gap if that says only that nothing was recognized in file.
+// The new reason names the wrong encoding or format of the text, if there is one.
 func nameTextFault(file *inputFile, gap *documents.Gap) {
 	if gap.Reason != reasonUnrecognized && gap.Reason != reasonPartialOutput {
 		return
@@ -97,8 +98,9 @@ func textFault(content []byte) string {
 	return ""
 }
 
-// isGarbledInput reports whether content, from the file name, is text that would be input of any
-// kind without its NUL bytes, and with ordinary line ends. Nothing that it finds is used as evidence.
+// isGarbledInput reports whether content is a known kind of input in the wrong encoding. It removes
+// the NUL bytes, corrects the line ends, and tries to recognize the result, which is never used as
+// evidence. name is the name of the file.
 func isGarbledInput(name string, content []byte) bool {
 	plain := bytes.ReplaceAll(content[:min(len(content), maxAuxiliaryFileSize)], []byte{0}, nil)
 	isControl := func(char rune) bool { return char < ' ' && !strings.ContainsRune("\t\n\r\f\x1b", char) }
@@ -113,8 +115,9 @@ func isGarbledInput(name string, content []byte) bool {
 	return len(file.contents) > 0 || file.isRefusedDocument || file.mayBeTranscript() && pasted.HasHeading(plain)
 }
 
-// isAddedByHand reports whether somebody may have saved the file name for restate-lint to read. That
-// is not so for the files of the capture script, which its record describes, or of a copied store.
+// isAddedByHand reports whether the user may have saved the named file for restate-lint to read.
+// That is not so for the files of the capture script, which its record describes, or of a copied
+// store.
 func (r *Reader) isAddedByHand(name string) bool {
 	switch folder, _, isNested := strings.Cut(name, "/"); {
 	case !isNested, folder == "logs", folder == "sql":
@@ -138,8 +141,9 @@ func (r *Reader) addLostOutput(name text.Untrusted, reason string) {
 	r.metadata.AddGap(documents.Gap{Source: name, Reason: reason, HasHint: true, IsLostOutput: true})
 }
 
-// recordCutTables adds a gap for each file that ends inside a table of the nodes' liveness. People
-// also save whole tables without the last line break, so the state of a node must be missing too.
+// recordCutTables adds a gap for each file that ends inside a table of the nodes' liveness, if that
+// table lacks the state of a node. A missing last line break is not enough, because people also
+// save whole tables without it.
 func (r *Reader) recordCutTables() {
 	for _, table := range r.openTables {
 		isShown := make(map[cluster.NodeID]bool)

@@ -1,4 +1,4 @@
-// Package removable decides from a capture whether nodes may leave a Restate cluster for good, for
+// Package removable decides from a capture whether nodes may permanently leave a Restate cluster, for
 // the command removable. The nodes are selected by the operator (NewRemovalReport), or by a manifest
 // that no longer starts them (NewScaleDownReport). It builds on the cluster model of packages sim
 // and health.

@@ -45,9 +45,9 @@ func hasMarkup(content []byte) bool { return templatePattern().Match(content) }
 var templatedIdentityPattern = text.LazyRegexp(
 	`(?m)^[^#=\n]*(?:(?:cluster|node)-name|address|addresses)\s*=\s*(?:\[[^\]]*|["'][^"'\n]*)\{[{%]`)
 
-// IsValidTemplate reports whether the file name is a template although its content is valid TOML.
+// IsValidTemplate reports whether the named file is a template although its content is valid TOML.
 // Any string may contain braces. They count as markup only if the file has a name such as
-// restate.toml.j2, or in the name or address of a server, where nobody means them literally.
+// restate.toml.j2, or in the name or address of a server, where they cannot be meant literally.
 func IsValidTemplate(name string, content []byte) bool {
 	return hasMarkup(content) && (path.Ext(name) != ".toml" || templatedIdentityPattern().Match(content))
 }
