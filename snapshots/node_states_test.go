@@ -202,8 +202,7 @@ func TestReplicaCandidateFilter_AcceptsAllWorkersIfNoneHasState(t *testing.T) {
 	}
 }
 
-// Members keeps the order of the nodeset, which here lists N1 twice. A Defect is a reason why a
-// registered member may not serve its copies, such as the lack of the log-server role.
+// Members keeps the order of the nodeset, which here lists N1 twice.
 func TestMembers_DescribesEachNodeOnce(t *testing.T) {
 	eu := cluster.Location{Region: "eu"}
 	nodes := nodesOf(
@@ -215,8 +214,8 @@ func TestMembers_DescribesEachNodeOnce(t *testing.T) {
 	want := []cluster.Member{
 		{Node: 9, Class: cluster.Unknown},
 		{Node: 1, Class: cluster.Registered, State: "read-only", Location: eu},
-		{Node: 2, Class: cluster.Registered, Defect: cluster.LacksRole},
-		{Node: 3, Class: cluster.Registered, Defect: cluster.StateNotShown},
+		{Node: 2, Class: cluster.Registered, Role: cluster.LacksRole},
+		{Node: 3, Class: cluster.Registered, Role: cluster.LacksRole, Defect: cluster.StateNotShown},
 		{Node: 4, Class: cluster.Registered}, // omitted roles prove nothing
 	}
 	nodeset := []cluster.NodeID{9, 1, 2, 1, 3, 4}

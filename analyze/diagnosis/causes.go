@@ -23,6 +23,8 @@ const maxCauses = 16
 type sharedExplanation struct {
 	lint.Explanation
 	causes []string
+	// onlyByMembers are the causes that declare it with lint.Explanation.OnlyByMembers.
+	onlyByMembers []string
 }
 
 // collectExplanations merges the equal explanations of rules. The causes of each are in descending
@@ -42,6 +44,9 @@ func collectExplanations(rules []*lint.Rule) (shared []sharedExplanation) {
 				shared = append(shared, sharedExplanation{Explanation: declared})
 			}
 			shared[i].causes = append(shared[i].causes, rule.ID)
+			if declared.OnlyByMembers {
+				shared[i].onlyByMembers = append(shared[i].onlyByMembers, rule.ID)
+			}
 		}
 	}
 	return shared
@@ -68,7 +73,9 @@ func (m model) Causes(rules []*lint.Rule, findings []*lint.Finding) analyze.Caus
 	}
 	withFindings := lists.Filter(rules, func(rule *lint.Rule) bool { return byRule[rule.ID] != nil })
 	for _, explanation := range collectExplanations(withFindings) {
-		causes := slices.DeleteFunc(findingsOf(explanation.causes), explainsNothing)
+		causes := slices.DeleteFunc(findingsOf(explanation.causes), func(f *lint.Finding) bool {
+			return explainsNothing(f) || !f.IsAboutMember() && slices.Contains(explanation.onlyByMembers, f.Rule)
+		})
 		effects := findingsOf(explanation.Effects)
 		if len(causes) == 0 || len(effects) == 0 {
 			continue

@@ -33,10 +33,11 @@ func (r *Result) suppresses(fault *health.Condition) bool {
 }
 
 // reportsMemberOf reports whether the finding f explains a part of fault. That is the case if fault
-// is about nodeset members that lack their copies, and f says that one of those members is absent
-// or has lost its data.
+// is about nodeset members that do not serve their copies, and f says that one of those members is
+// absent, has lost its data, or lacks its role.
 func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
-	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing
+	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing ||
+		fault.Kind == health.RecordsUnreadable
 	lacksCopies := f.IsAboutMember() || f.Rule == lint.RuleLogServerDataLoss
 	return isAboutMembers && lacksCopies && f.Subject.Node != nil && slices.Contains(fault.Nodes, *f.Subject.Node)
 }

@@ -493,7 +493,8 @@ var sayLogsNotCreated = sayByCause(map[Cause]message.Template{
 func (a *assessor) addCrashDependencies() {
 	status := a.status
 	down, isLost := a.nodesOutOfReach(), a.copies.lost.nodes
-	if len(down)+len(isLost)+len(a.copies.unproven) == 0 || !a.evidence.HasLivenessData || status.hasAssumedFailures {
+	inDoubt := len(down) + len(isLost) + len(a.copies.unproven) + len(a.copies.awaitingRole)
+	if inDoubt == 0 || !a.evidence.HasLivenessData || status.hasAssumedFailures {
 		return
 	}
 	mayRun := func(id cluster.NodeID) bool { return !lists.HasSorted(down, id) && !status.IsAbsent(id) }
@@ -542,9 +543,9 @@ func (a *assessor) nodesOutOfReach() []cluster.NodeID {
 }
 
 // neededForSeal returns the members that keep the open segment of the given log from being sealed.
-// These are the members in the storage state data-loss, and those that may store records but are
-// down (mayRun returns false). Removed and disabled members are not among them, because Restate
-// seals without those.
+// These are the members in the storage state data-loss, and those that may store records but lack
+// their role or are down (mayRun returns false). Removed and disabled members are not among them,
+// because Restate seals without those.
 //
 // scenarios are the states of the cluster that fit the capture. The result is nil unless the seal
 // fails in all of them.
@@ -553,7 +554,7 @@ func (a *assessor) neededForSeal(
 ) []cluster.NodeID {
 	isMissing := func(id cluster.NodeID) bool {
 		member := a.evidence.EffectiveNodes.Member(id)
-		return !mayRun(id) && member.MayHaveCopies() || member.State.AwaitsRepair()
+		return !mayRun(id) && member.MayHaveCopies() || member.AwaitsRole() || member.State.AwaitsRepair()
 	}
 	missing := lists.Filter(a.evidence.TailSegment(log).Nodeset(), isMissing)
 	canSeal := func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log).Seal }

@@ -140,6 +140,9 @@ const (
 	// LastCopiesMissing means that some records may have had all their copies on Nodes, which lost
 	// them.
 	LastCopiesMissing Kind = "last-copies-missing"
+	// RecordsUnreadable means that some records may have all their remaining copies on Nodes, which
+	// lack the log-server role, and so do not serve them.
+	RecordsUnreadable Kind = "records-unreadable"
 	// LocalLogsLeft means that Partitions moved away from the node that stores their logs.
 	LocalLogsLeft Kind = "local-logs-left"
 	// ReplicasAhead means that Partitions are unavailable, and that their replicas applied records
@@ -382,6 +385,8 @@ var dataKinds = []kindTraits{
 		title: "Some log records have too few copies."},
 	{kind: LastCopiesMissing, topic: lint.TopicData,
 		sentence: say("Some records may have no copy left without {nodes}.")},
+	{kind: RecordsUnreadable, topic: lint.TopicData,
+		sentence: say("Some records may be unreadable until {nodes} {has|have} the log-server role again.")},
 	{kind: RecordsLost, topic: lint.TopicData, isFault: true,
 		sentence: sayRecordsLost},
 	{kind: ReplicasParked, topic: lint.TopicData, isFault: true,

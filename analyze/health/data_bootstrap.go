@@ -202,8 +202,7 @@ func (st *Status) doubtfulSuppliers() nodeSet {
 	doubtful := make(nodeSet)
 	for i := range st.evidence.NodeStates {
 		id := st.evidence.NodeStates[i].ID
-		holding, _ := st.evidence.EffectiveNodes.Member(id).Holding()
-		doubtful[id] = holding != cluster.HoldsCopies || st.IsUnresponsive(id)
+		doubtful[id] = !st.evidence.EffectiveNodes.Member(id).ServesAllCopies() || st.IsUnresponsive(id)
 	}
 	return doubtful
 }

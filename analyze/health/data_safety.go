@@ -25,6 +25,9 @@ type DataSafety struct {
 	// LostDisks are the unresponsive nodes whose data is known to be lost or damaged. Data assumes
 	// that the disks of the other unresponsive nodes are intact.
 	LostDisks []cluster.NodeID
+	// AwaitingRole are the members of untrimmed segments that may have their copies, but lack the
+	// log-server role, in ascending order. They may be up or down.
+	AwaitingRole []cluster.NodeID
 
 	dataEvidence dataEvidence
 }
@@ -47,9 +50,10 @@ func (a *assessor) assessData() (safety DataSafety, doubts []sim.Reason) {
 		membersMatchLogs:  len(a.evidence.Durability.LogStores.Disputed) == 0,
 		disksAreOwn:       !a.evidence.Durability.Foreign.Exists(),
 		votersHaveDisks:   len(unprovenVoters) == 0,
-		copiesAreMissing:  len(copies.lost.nodes) > 0,
+		copiesAreMissing:  len(copies.lost.nodes)+len(copies.unreadable.nodes) > 0,
 	})
 	safety.LostDisks = lists.SortedUnion(markedLost, corrupt)
+	safety.AwaitingRole = sortedIDs(copies.awaitingRole)
 	if safety.Data == DataUnknown {
 		doubts = a.explainUnknownData(corrupt, unprovenVoters)
 	}
@@ -75,7 +79,7 @@ type dataEvidence struct {
 	disksAreOwn       bool // no node is known or suspected to hold another cluster's data
 	votersHaveDisks   bool // see hasMetadataDisk
 
-	copiesAreMissing bool // some member is known to lack its copies
+	copiesAreMissing bool // some member lacks its copies, or the role to serve the only ones
 }
 
 // conclude returns the value for Status.Data. No other function returns Safe. partitions is the
@@ -148,7 +152,7 @@ func unknownDataSafety() DataSafety {
 }
 
 // findDataSafety combines the durability of all partitions with the given evidence into a
-// DataSafety. It leaves LostDisks empty, and works even without a nodes configuration.
+// DataSafety. It leaves the lists of nodes empty, and works even without a nodes configuration.
 func findDataSafety(facts *sim.ClusterEvidence, shown dataEvidence) DataSafety {
 	safety := unknownDataSafety()
 	var worst durability.Safety
@@ -250,7 +254,8 @@ func (st *Status) addDataRisks() {
 }
 
 // addMissingCopies adds the conditions for nodeset members that lack, or may lack, their copies of
-// records: UnderReplicated, LastCopiesMissing and PossiblyWiped.
+// records, or cannot serve them: UnderReplicated, LastCopiesMissing, RecordsUnreadable and
+// PossiblyWiped.
 func (st *Status) addMissingCopies(copies *logCopies) {
 	condition := copies.lost.condition(UnderReplicated)
 	runsDamaged := func(id cluster.NodeID) bool {
@@ -264,6 +269,7 @@ func (st *Status) addMissingCopies(copies *logCopies) {
 		st.addIfAny(Condition{Kind: LastCopiesMissing, Nodes: condition.Nodes})
 	}
 	st.addIfAny(condition)
+	st.addIfAny(copies.unreadable.condition(RecordsUnreadable))
 	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
 }
 
@@ -307,9 +313,15 @@ type logCopies struct {
 	logs []*snapshots.Log
 	// lost is for the members that lost copies.
 	lost absentMembers
+	// awaitingRole are the members that may have their copies, but lack the log-server role. unreadable
+	// is for those of them without which some record may be unreadable. Both are empty during a
+	// metadata migration.
+	awaitingRole nodeSet
+	unreadable   absentMembers
 	// unproven are the members that are neither known to hold their copies, nor to have lost them.
 	unproven nodeSet
-	// allHoldingsKnown is true if no registered node can be unproven, whatever its segments.
+	// allHoldingsKnown is true if no registered node can be unproven or await its role, whatever its
+	// segments.
 	allHoldingsKnown bool
 	hasUndecodable   bool
 	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all
@@ -321,6 +333,7 @@ type logCopies struct {
 type segmentLoss struct {
 	hasLostMember bool
 	mayHaveNoCopy bool // see durability.MayHaveNoCopy
+	mayNeedRole   bool // see durability.MayNeedMissingRole
 }
 
 // absentMembers collects the nodeset members that lack their copies of records, and the affected
@@ -351,10 +364,13 @@ func (m *absentMembers) condition(kind Kind) Condition {
 
 // findLogCopies checks the untrimmed segments of all logs for members without their copies.
 func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
-	copies := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unproven: nodeSet{}}
+	copies := &logCopies{
+		lost: absentMembers{nodes: nodeSet{}}, unreadable: absentMembers{nodes: nodeSet{}},
+		awaitingRole: nodeSet{}, unproven: nodeSet{},
+	}
 	copies.allHoldingsKnown = lists.All(facts.NodeStates, func(node sim.Node) bool {
 		member := facts.EffectiveNodes.Member(node.ID)
-		return member.IsLost() || holdsCopies(member)
+		return member.IsLost() || member.ServesAllCopies()
 	})
 	isUndecodable := func(log *snapshots.Log) bool {
 		return len(log.Segments) == 0 || // Restate never writes a log without segments
@@ -363,7 +379,11 @@ func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
 	var members []cluster.Member
 	examine := durability.OncePerPlacement(facts.Durability, func(segment *snapshots.Segment) segmentLoss {
 		members = facts.Durability.MembersInto(members, segment)
-		return copies.addMembers(segment, members)
+		loss := copies.addMembers(segment, members)
+		if !facts.MigratingMetadata {
+			loss.mayNeedRole = copies.addMembersWithoutRole(segment, members)
+		}
+		return loss
 	})
 	for log := range facts.Capture.Logs.All() {
 		if isUndecodable(log) {
@@ -378,7 +398,7 @@ func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
 }
 
 // addLog adds log to c, and records which members of its untrimmed segments lack their copies.
-// examine is addMembers behind a cache, so that equal placements are examined only once.
+// examine classifies the members of a segment, and does so only once for equal placements.
 func (c *logCopies) addLog(
 	facts *sim.ClusterEvidence, log *snapshots.Log, examine func(*snapshots.Segment) segmentLoss,
 ) {
@@ -407,6 +427,9 @@ func (c *logCopies) addLog(
 		if loss.hasLostMember {
 			c.lost.addSegment(log, i)
 		}
+		if loss.mayNeedRole {
+			c.unreadable.addSegment(log, i)
+		}
 	}
 }
 
@@ -416,10 +439,11 @@ func (c *logCopies) addLog(
 // with the same members does not change c, so callers may cache the result.
 func (c *logCopies) addMembers(segment *snapshots.Segment, members []cluster.Member) (loss segmentLoss) {
 	for _, member := range members {
-		if member.IsLost() {
+		switch holding, _ := member.Holding(); holding {
+		case cluster.LostCopies:
 			c.lost.nodes[member.Node] = true
 			loss.hasLostMember = true
-		} else if !holdsCopies(member) {
+		case cluster.MayHoldCopies, cluster.HasNoCopies:
 			c.unproven[member.Node] = true
 		}
 	}
@@ -427,13 +451,18 @@ func (c *logCopies) addMembers(segment *snapshots.Segment, members []cluster.Mem
 	return loss
 }
 
-// holdsCopies reports whether member is a log server in a known state, without a sign of a loss.
-func holdsCopies(member cluster.Member) bool {
-	if member.Defect == cluster.LacksRole {
-		member.Defect = 0 // its disk is assumed to be intact, like that of a node that is down
+// addMembersWithoutRole adds the members of segment that await the log-server role to
+// c.awaitingRole. It reports whether some record may be unreadable without them, and then also adds
+// them to c.unreadable. Callers may cache the result.
+func (c *logCopies) addMembersWithoutRole(segment *snapshots.Segment, members []cluster.Member) bool {
+	mayNeedRole := durability.MayNeedMissingRole(segment, members)
+	for _, member := range lists.Filter(members, cluster.Member.AwaitsRole) {
+		c.awaitingRole[member.Node] = true
+		if mayNeedRole {
+			c.unreadable.nodes[member.Node] = true
+		}
 	}
-	holding, _ := member.Holding()
-	return holding == cluster.HoldsCopies && member.State.Known()
+	return mayNeedRole
 }
 
 // A LogPlacement stands for one or more segments of a log that have the same placement: the same

@@ -42,8 +42,8 @@ const (
 	// FaultUnprovisioned means that the node is a voter, but its metadata server has no data and
 	// waits to be provisioned.
 	FaultUnprovisioned Kind = "unprovisioned"
-	// FaultNoLogServerRole means that the node is in the nodeset of an open segment, but runs
-	// without the log-server role.
+	// FaultNoLogServerRole means that the node runs without the log-server role, although log
+	// segments need it: see assessor.isMissedAsLogServer.
 	FaultNoLogServerRole Kind = "no-log-server-role"
 	// FaultMetadataStandby means that the node's metadata server lost its data and is on standby,
 	// although its peers still count it as a member.
@@ -160,9 +160,7 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	if node.Stalled && len(faults) == 0 && !node.Flaky {
 		faults = append(faults, FaultStalled)
 	}
-	// During a metadata migration, the migration is the fault, and not the missing role.
-	lacksRole := node.LacksRole(cluster.RoleLogServer) && !a.evidence.MigratingMetadata
-	if lacksRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID] {
+	if a.isMissedAsLogServer(node.ID, inOpenNodeset) {
 		faults = append(faults, FaultNoLogServerRole)
 	}
 	if node.IsMetadataMember() && a.capture.Observations.IsStandby(node.ID) {
@@ -178,6 +176,22 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 		return []Kind{fault}
 	}
 	return nil
+}
+
+// isMissedAsLogServer reports whether the given node lacks the log-server role, and should get it.
+// That is so for a former log server whose copies an untrimmed segment needs, and for any member of an
+// open segment, even if it has only taken the id of a log server. inOpenNodeset returns the members of
+// all open segments.
+//
+// The result is false for a node whose storage state says that its disk is lost or unused, because
+// the role does not bring its copies back. It is also false during a metadata migration, which takes
+// the role from all nodes for a time.
+func (a *assessor) isMissedAsLogServer(id cluster.NodeID, inOpenNodeset func() nodeSet) bool {
+	member := a.evidence.EffectiveNodes.Member(id)
+	if member.Role != cluster.LacksRole || a.evidence.MigratingMetadata {
+		return false
+	}
+	return a.copies.awaitingRole[id] || !member.State.IsOutOfService() && inOpenNodeset()[id]
 }
 
 // causeOfFailedRequests returns the fault that failed requests to a node indicate, or "" if there

@@ -68,7 +68,7 @@ type waiver struct {
 	givenUp bool
 	// stuckReplicas removes from Reason.Replicas the replicas on the node that is to restart, and the
 	// other replicas that are not advancing. The latter are candidates for Price.UnreadySpares, and
-	// are listed in Exception.Stalled unless they are parked.
+	// are listed in Exception.Stalled unless the capture shows why they do not advance.
 	stuckReplicas bool
 	// outage is the minimum to which Price.Outage is raised if the reason occurs, waived or not.
 	outage sim.Tristate
@@ -160,7 +160,7 @@ func (st *Status) waive(
 		}
 	}
 	stuck = sortAndCompactReplicas(stuck)
-	exception.Stalled = lists.Filter(stuck, func(r Replica) bool { return !st.isParked(r) })
+	exception.Stalled = lists.Filter(stuck, func(r Replica) bool { return !st.isParked(r) && !st.awaitsMissingRole(r) })
 	exception.Price.UnreadySpares = lists.Filter(stuck, func(r Replica) bool {
 		state := st.evidence.PartitionState(r.Partition)
 		isHosted := state.Leader == id || slices.Contains(state.Replicas, id)
@@ -181,6 +181,20 @@ func sortAndCompactReplicas(replicas []Replica) []Replica {
 // isParked reports whether the partition processor of replica has given up, which its status shows
 // by a BrokenReason.
 func (st *Status) isParked(replica Replica) bool { return st.ProcessorOf(replica).BrokenReason != "" }
+
+// awaitsMissingRole reports whether replica cannot become ready until some log server gets its role
+// back, because no other node has the records that the replica must read first.
+func (st *Status) awaitsMissingRole(replica Replica) bool {
+	data := st.evidence.Durability.Partition(replica.Partition)
+	lacksRole := data.Log != nil && lists.HasSorted(st.Find(RecordsUnreadable).DamagedLogs, data.Log.ID)
+	if !lacksRole {
+		return false
+	}
+	if stranded := st.evidence.PartitionState(replica.Partition).StrandedOn(replica.Node); stranded != nil {
+		return lists.Overlap(stranded.Absent, st.AwaitingRole)
+	}
+	return !replica.IsActive() && data.CanReadLog(func(cluster.NodeID) bool { return true }) == sim.No
+}
 
 // isAdvancing reports whether replica can be expected to become ready by itself: it is not parked,
 // and either it applied records during the capture or its node has only just started.

@@ -17,6 +17,15 @@ type Explanation struct {
 	Effects []string
 	// Link is the condition under which a particular finding explains another.
 	Link Link
+	// OnlyByMembers limits the causes to the findings about nodeset members (see
+	// Finding.IsAboutMember). It is for a rule whose other findings explain nothing in this way.
+	OnlyByMembers bool
+}
+
+// ByMembers returns a copy of e in which OnlyByMembers is set.
+func (e Explanation) ByMembers() Explanation {
+	e.OnlyByMembers = true
+	return e
 }
 
 // Explain returns the explanation with the given link and the given rule ids as its effects.

@@ -117,7 +117,7 @@ func explainOpenSegment(pass *diagnosis.Pass, log *snapshots.Log, finding *lint.
 	isUnwritable := func(m cluster.Member) bool {
 		return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
 			slices.Contains(status.NodesWith(health.FaultStalled,
-				health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultNoLogServerRole), m.Node)
+				health.FaultWritesRejected, health.FaultReadOnlyOption), m.Node)
 	}
 	members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 	writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)

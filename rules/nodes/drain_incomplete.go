@@ -14,6 +14,7 @@ import (
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -24,7 +25,7 @@ var DrainIncomplete = &lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy, Priority: 20},
-	Explains: []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
+	Explains: []lint.Explanation{explains.NodeLossCausesOutage, lint.Explain(lint.SameNode, lint.RuleSegmentUnderReplicated)},
 	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
 		repair.Undrained = append(repair.Undrained, *finding.Subject.Node)
 	},
@@ -72,6 +73,9 @@ func drainIncompleteFinding(
 		Why:      "Removing the node would lose the data that it holds.",
 		Pos:      node.StorageStatePos,
 		Evidence: related,
+	}
+	if len(uses.Nodesets) > 0 && node.HasRole(cluster.RoleLogServer) {
+		finding.Why += " Keep its log-server role until the segments are trimmed."
 	}
 	finding.Actions = append(retire.Node(pass.Snapshot, index, uses),
 		actions.RecheckRemovable.For(message.Nodes(node.ID)))

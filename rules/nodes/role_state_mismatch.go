@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"fmt"
 	"slices"
 
 	"restate-lint/analyze/actions"
@@ -11,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/repair/remedies"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
@@ -26,9 +26,12 @@ var RoleStateMismatch = &lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
-	Explains: []lint.Explanation{lint.Explain(lint.SameNode, lint.RuleMetadataQuorum)},
+	Explains: []lint.Explanation{
+		lint.Explain(lint.SameNode, lint.RuleMetadataQuorum),
+		explains.NodeLossCausesOutage.ByMembers(), explains.MemberIsMissing.ByMembers(),
+	},
 	WithModel: diagnosis.Checks{
-		OnFault: diagnosis.Faults{health.FaultNoLogServerRole: inspect.ForEachNode(reportMissingLogServerRole)},
+		OnFault: diagnosis.Faults{health.FaultNoLogServerRole: reportRunningWithoutRole},
 		Run:     checkRoleStateMismatch,
 	},
 }
@@ -38,6 +41,7 @@ func checkRoleStateMismatch(pass *diagnosis.Pass) {
 	if pass.Health.Evidence().MigratingMetadata {
 		return
 	}
+	checkLogServerRoles(pass, nodes)
 	hasWorkerStates := inspect.HasWorkerStates(pass)
 	for _, node := range nodes {
 		if node.HasUnread(snapshots.FieldRoles) {
@@ -57,9 +61,6 @@ func checkRoleStateMismatch(pass *diagnosis.Pass) {
 
 func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 	if !node.HasRole(cluster.RoleLogServer) {
-		if node.StorageState.IsActive() && !hasFault(pass, node, health.FaultNoLogServerRole) {
-			reportMissingLogServerRole(pass, node) // it is in no open nodeset yet
-		}
 		return
 	}
 	hasOtherDuties := node.WorkerState.IsActive() || node.IsMetadataMember()
@@ -151,10 +152,15 @@ func reportProvisioning(pass *diagnosis.Pass, node *snapshots.Node, finding lint
 
 // reportMismatch completes and reports finding. phrase follows the node's name in the title.
 func reportMismatch(pass *diagnosis.Pass, node *snapshots.Node, phrase string, finding lint.Finding) {
+	pass.ReportAs(lint.Predicate{One: phrase}, mismatchFinding(node, finding))
+}
+
+// mismatchFinding returns finding with the fields that all findings of the rule about node share.
+func mismatchFinding(node *snapshots.Node, finding lint.Finding) lint.Finding {
 	finding.Subject = lint.NodeSubject(node)
 	finding.Expected = "states that match the node's roles"
 	finding.Evidence = lint.EvidenceAt(node.RolesPos, "the roles of %v", node.ID)
-	pass.ReportAs(lint.Predicate{One: phrase}, finding)
+	return finding
 }
 
 // mayHaveDroppedVote reports whether a node may still count toward the metadata quorum, although it
@@ -164,19 +170,6 @@ func mayHaveDroppedVote(pass *diagnosis.Pass, node *snapshots.Node) bool {
 	inferred := pass.Health.Evidence()
 	return lists.HasSorted(inferred.PossibleVoters(), node.ID) && !inferred.HasStaleMemberStates() &&
 		pass.Snapshot.ReleaseOf(node).Has(cluster.RecordsRelease)
-}
-
-func reportMissingLogServerRole(pass *diagnosis.Pass, node *snapshots.Node) {
-	phrase := health.FaultNoLogServerRole.Describe(1)
-	if node.StorageState.IsActive() {
-		phrase = "lacks the log-server role, but Restate still selects it for nodesets"
-	}
-	reportMismatch(pass, node, phrase, lint.Finding{
-		Observed: fmt.Sprint("storage state ", node.StorageState),
-		Why:      "The node never responds to log server requests.",
-		Pos:      node.StorageStatePos,
-		Actions:  actions.List{actions.AddLogServerRole.For(message.Nodes(node.ID))},
-	})
 }
 
 // isInNodeset reports whether a log segment has node in its nodeset, which proves that the node's

@@ -58,9 +58,7 @@ type responsiveCounts map[*snapshots.Segment]int
 func (counts responsiveCounts) of(pass *lint.Pass, segment noderefs.Segment) int {
 	key := segment.Metadata()
 	if _, isKnown := counts[key]; !isKnown {
-		counts[key] = len(lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
-			return m.CanRespond() && !m.WasNeverLogServer()
-		}))
+		counts[key] = len(lists.Filter(references.MembersOf(pass, segment), cluster.Member.CanRespond))
 	}
 	return counts[key]
 }

@@ -16,6 +16,7 @@ func TestMember_HoldingAndLabel(t *testing.T) {
 	registered := func(state StorageState, defect Defect) Member {
 		return Member{Class: Registered, State: state, Defect: defect}
 	}
+	withoutRole := func(state StorageState) Member { return Member{Class: Registered, State: state, Role: LacksRole} }
 	for wantLabel, test := range map[string]struct {
 		member Member
 		want   Holding
@@ -29,11 +30,11 @@ func TestMember_HoldingAndLabel(t *testing.T) {
 		"provisioning":             {registered(StorageProvisioning, noDefect), MayHoldCopies},
 		"gone":                     {registered(StorageGone, noDefect), LostCopies},
 		"data-loss":                {registered(StorageDataLoss, NoRecords), LostCopies},
-		"disabled":                 {registered(StorageDisabled, LacksRole), LostCopies},
-		`"paused"`:                 {registered("paused", noDefect), MayHoldCopies},          // an unknown state
-		"id taken by another node": {registered(StorageProvisioning, LacksRole), LostCopies}, // never a log server
+		"disabled":                 {withoutRole(StorageDisabled), LostCopies},
+		`"paused"`:                 {registered("paused", noDefect), MayHoldCopies}, // an unknown state
+		"id taken by another node": {withoutRole(StorageProvisioning), LostCopies},  // never a log server
 		"no storage state":         {registered(StorageProvisioning, StateNotShown), MayHoldCopies},
-		"no log-server role":       {registered(StorageReadWrite, LacksRole), MayHoldCopies},
+		"no log-server role":       {withoutRole(StorageReadWrite), HoldsCopies},
 		"foreign disk":             {registered(StorageReadWrite, ForeignDisk), LostCopies},
 		"lost its disk":            {registered(StorageReadWrite, EmptiedDisk), LostCopies},
 		"lacks records":            {registered(StorageReadWrite, ShortTail), LostCopies},
@@ -52,6 +53,41 @@ func TestMember_HoldingAndLabel(t *testing.T) {
 			mayHaveCopies := test.want == HoldsCopies || test.want == MayHoldCopies
 			if got := test.member.MayHaveCopies(); got != mayHaveCopies {
 				t.Errorf("MayHaveCopies() = %t, want %t", got, mayHaveCopies)
+			}
+		})
+	}
+}
+
+// The expected values are those of Restate 1.8.1, which counts a member without the role in quorums,
+// gets no answer from it, and believes a log server in the state gone on any disk.
+func TestMember_Decisions(t *testing.T) {
+	type answers struct{ servesCopies, respondsNow, mayRespondLater, awaitsRole, mayRespondWithLostDisk bool }
+	member := func(state StorageState, role RolePresence) Member {
+		return Member{Class: Registered, State: state, Role: role}
+	}
+	for name, test := range map[string]struct {
+		member Member
+		want   answers
+	}{
+		"read-only":                      {member(StorageReadOnly, HasRole), answers{true, true, true, false, false}},
+		"read-only without the role":     {member(StorageReadOnly, LacksRole), answers{false, false, true, true, false}},
+		"read-only with an unknown role": {member(StorageReadOnly, MayLackRole), answers{false, true, true, false, false}},
+		"id taken by another node":       {member(StorageProvisioning, LacksRole), answers{}},
+		"gone":                           {member(StorageGone, HasRole), answers{mayRespondWithLostDisk: true}},
+		"gone without the role":          {member(StorageGone, LacksRole), answers{mayRespondWithLostDisk: true}},
+		"data-loss without the role":     {member(StorageDataLoss, LacksRole), answers{}},
+		"disabled":                       {member(StorageDisabled, HasRole), answers{}},
+		"removed":                        {Member{Class: Removed}, answers{}},
+		"no role and no storage state": {
+			Member{Class: Registered, State: StorageProvisioning, Role: LacksRole, Defect: StateNotShown},
+			answers{false, false, true, false, true},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := test.member
+			got := answers{m.ServesCopies(), m.CanRespond(), m.MayRespondLater(), m.AwaitsRole(), m.MayRespondWithLostDisk()}
+			if got != test.want {
+				t.Errorf("the answers are %+v, want %+v", got, test.want)
 			}
 		})
 	}

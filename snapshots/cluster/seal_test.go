@@ -111,7 +111,7 @@ func TestMaySealShort_Decisions(t *testing.T) {
 	foreignDisk := Member{Class: Registered, State: StorageReadWrite, Defect: ForeignDisk}
 	noLogServer := Member{Class: Registered, State: StorageProvisioning, Defect: StateNotShown}
 	// A placeholder has the id of an erased log server, but not the role, so it never responds.
-	placeholder := Member{Class: Registered, State: StorageProvisioning, Defect: LacksRole}
+	placeholder := Member{Class: Registered, State: StorageProvisioning, Role: LacksRole}
 	byNode, byZone := Replication{Node: 2}, Replication{Node: 2, Zone: 2}
 	for name, row := range map[string]struct {
 		third       Member

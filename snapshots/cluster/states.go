@@ -168,10 +168,10 @@ func (state StorageState) AcceptsWrites(release ReleaseRange) bool {
 	return traits.writes && releaseAllows
 }
 
-// CanRespond reports whether a log server in this state can respond to the requests that seal a
+// canRespond reports whether a log server in this state can respond to the requests that seal a
 // segment or find its tail. It cannot in the states disabled and data-loss, in which it refuses to
 // start (Restate 1.7), or in the state gone, which means that the node will not return.
-func (state StorageState) CanRespond() bool {
+func (state StorageState) canRespond() bool {
 	stage := state.traits().stage
 	return stage != stageBlocked && stage != stageRetired
 }

@@ -81,6 +81,17 @@ func MayHaveNoCopy(segment *snapshots.Segment, members []cluster.Member) bool {
 	return len(lost) >= max(replication.Copies(), 1) && cluster.MayBeWriteQuorum(slices.Clone(lost), replication)
 }
 
+// MayNeedMissingRole reports whether some record of a replicated segment may be unreadable until a
+// member gets the log-server role back. That is so if a member awaits its role, and the members that
+// do not serve their copies could form a write quorum. members is the result of [Model.Members].
+func MayNeedMissingRole(segment *snapshots.Segment, members []cluster.Member) bool {
+	if !slices.ContainsFunc(members, cluster.Member.AwaitsRole) {
+		return false
+	}
+	silent := slices.DeleteFunc(slices.Clone(members), cluster.Member.ServesCopies)
+	return cluster.MayBeWriteQuorum(silent, segment.Placement.Replication)
+}
+
 // NeededSegments yields the index of each replicated or local segment of the partition's log that a
 // new replica has to read: the open one, and those with records that are neither trimmed nor in a
 // snapshot that every worker can use.
@@ -133,7 +144,7 @@ func (p *Partition) NeededForReplay(mayRun func(cluster.NodeID) bool) (nodes []c
 	holders := OncePerPlacement(p.model, func(segment *snapshots.Segment) (ids []cluster.NodeID) {
 		readable := p.model.IsReadable(segment, mayRun)
 		for _, member := range p.model.Members(segment) {
-			if readable != Yes && (!member.MayHaveCopies() || !mayRun(member.Node)) {
+			if readable != Yes && (!member.ServesCopies() || !mayRun(member.Node)) {
 				ids = append(ids, member.Node)
 				isCertain = isCertain || readable == No && isShown == Yes
 			}
@@ -232,10 +243,9 @@ func (m *Model) IsReadable(segment *snapshots.Segment, isUp func(cluster.NodeID)
 	var others []cluster.Member
 	maySupply := false
 	for _, member := range m.Members(segment) {
-		holding, _ := member.Holding()
-		serves := member.MayHaveCopies() && member.Defect != cluster.LacksRole && isUp(member.Node)
+		serves := member.ServesCopies() && isUp(member.Node)
 		maySupply = maySupply || serves
-		if !serves || holding != cluster.HoldsCopies {
+		if !serves || !member.ServesAllCopies() {
 			others = append(others, member)
 		}
 	}

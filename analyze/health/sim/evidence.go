@@ -91,7 +91,8 @@ type Node struct {
 	// soon after each start. Planned restarts can look the same, so this field does not affect any
 	// Scenario.
 	RestartsOften bool
-	// AcceptsRecords is true if the node's log server can store records.
+	// AcceptsRecords is false if the live state shows that the node cannot store records. What its
+	// roles and its storage state allow is decided by cluster.Member.
 	AcceptsRecords bool
 	// Syncing is true if a progress sample in the capture shows records that the node's log server has
 	// not stored yet.

@@ -192,8 +192,7 @@ func (e *ClusterEvidence) inferRoleStates() {
 		node.MetadataStoreUnreachable = e.Capture.MetadataStore.IsExternal &&
 			slices.Contains(e.Capture.Record.NodesWithoutStoreAccess(), node.ID)
 		node.Syncing, node.Stalled = syncing[node.ID], stalled[node.ID]
-		storesNothing := node.Stalled || node.LacksRole(cluster.RoleLogServer) || e.Capture.Live.RejectsWrites(node.ID)
-		node.AcceptsRecords = !node.Starting && !storesNothing
+		node.AcceptsRecords = !node.Starting && !node.Stalled && !e.Capture.Live.RejectsWrites(node.ID)
 	}
 }
 

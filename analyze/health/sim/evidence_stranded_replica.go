@@ -93,7 +93,7 @@ func (e *ClusterEvidence) absentMembers(segment *snapshots.Segment) (absent []cl
 		return nil, false
 	}
 	for _, member := range e.Durability.Members(segment) {
-		if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !e.IsKnownToRun(member.Node) {
+		if !member.ServesAllCopies() || !e.IsKnownToRun(member.Node) {
 			absent = append(absent, member.Node)
 			hasLostMember = hasLostMember || member.IsLost()
 		}

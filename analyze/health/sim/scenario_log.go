@@ -61,12 +61,12 @@ func (s *Scenario) LacksMembers(id cluster.LogID) bool {
 // index from can connect to. A from of anyNode skips the connectivity check.
 func (s *Scenario) logServerResponds(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
-	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i)
+	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i) && member.CanRespond()
 }
 
-// storesRecords is like logServerResponds, but also requires a storage state that accepts writes.
+// storesRecords is like logServerResponds, but also requires that the member accepts writes.
 func (s *Scenario) storesRecords(c *component, from int, member cluster.Member) bool {
-	return member.State.AcceptsWrites(s.evidence.release) && s.logServerResponds(c, from, member)
+	return member.AcceptsWrites(s.evidence.release) && s.logServerResponds(c, from, member)
 }
 
 func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuorum) bool {
@@ -79,11 +79,8 @@ func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuoru
 func (s *Scenario) respondsToSeal(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
 	runsWithSkew := i >= 0 && s.isRunning(i) && s.evidence.NodeStates[i].ClockSkewed
-	if !member.State.CanRespond() {
-		return false
-	}
 	skewedButResponsive := runsWithSkew && s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i)
-	return skewedButResponsive || s.logServerResponds(c, from, member)
+	return skewedButResponsive && member.CanRespond() || s.logServerResponds(c, from, member)
 }
 
 // hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,

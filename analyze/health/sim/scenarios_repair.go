@@ -57,6 +57,9 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	var entries []*snapshots.Node
 	for _, id := range ids {
 		entry := s.evidence.restoredEntry(id)
+		if entry.LacksRole(cluster.RoleLogServer) {
+			entry.Roles = append(slices.Clip(entry.Roles), cluster.RoleLogServer)
+		}
 		entries = append(entries, entry)
 		i := index.Get(id) - 1
 		if i < 0 {

@@ -108,11 +108,13 @@ var nodeRepairActions = []definition{
 		requires:        restartPreconditions,
 		effect:          restoresNodes,
 	},
-	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server
-	// role.
+	// AddLogServerRole applies to Args.Nodes, which lack the log-server role, although nodesets contain
+	// them or may select them. Measured with Restate 1.8.1: with the role and its old disk, a member
+	// served its records again.
 	{
 		kind: actions.AddLogServerRole, phase: phaseRepairNodes, isMaintenance: true,
-		do:           "Add log-server to the roles of {nodes}, and restart the {node|nodes}.",
+		do:           "Add log-server to the roles of {nodes}, and restart {it on its|each on its} original disk.",
+		reason:       "Restate sends its requests to a member without the role, and gets no answer.",
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
 		warnKeepRunning: true,

@@ -98,6 +98,8 @@ type definition struct {
 	// requires lists the preconditions, in the order in which they are established. The method
 	// definition.preconditions adds further ones, which it derives from the next group of fields.
 	requires []*precondition
+	// returnGuard is the result of returnIsSafe, or nil if the action does not need it. init sets it.
+	returnGuard *precondition
 	// ownChecks are checks that precede every step of this kind, because no capture can answer them.
 	ownChecks []checkTemplate
 
@@ -233,6 +235,9 @@ func init() {
 	for i := range catalog {
 		catalog[i].index = i
 		definitions[catalog[i].kind] = &catalog[i]
+		if catalog[i].mayBringBackLogServers() {
+			catalog[i].returnGuard = catalog[i].returnIsSafe()
+		}
 	}
 }
 
@@ -326,6 +331,9 @@ func ownOrDefault(own message.Message, template message.Template, args *message.
 // notices returns the sentences that end the instruction for action. args are the arguments as the
 // variant has adapted them.
 func (d *definition) notices(model *model, action *actions.Action, args *message.Args) (notices []message.Message) {
+	if notice := d.roleNotice(model, action); notice != nil {
+		notices = append(notices, notice)
+	}
 	if bringsBackDisk(*action) && len(model.disksInQuestion) > 1 {
 		notices = append(notices, message.New("Skip a node if its disk is gone."))
 	}

@@ -399,7 +399,8 @@ func areNodesCurrent(model *model, _ message.Args) bool {
 }
 
 func haveLogServerRole(model *model, args message.Args) bool {
-	return model.hasDone(actions.AddLogServerRole) && areNodesRestored(model, args)
+	wereDown := !slices.ContainsFunc(args.Nodes, model.status.IsUp) // the step that starts them adds the role
+	return (wereDown || model.hasDone(actions.AddLogServerRole)) && areNodesRestored(model, args)
 }
 
 func areNodesProbed(model *model, args message.Args) bool {

@@ -56,6 +56,9 @@ func (d *definition) preconditions() []*precondition {
 	if d.starts != noServer || d.takesDown == stopsNodes {
 		all = slices.Concat(all, requires(noOtherClusterRuns))
 	}
+	if d.returnGuard != nil {
+		all = slices.Concat(all, requires(d.returnGuard))
+	}
 	if d.starts == newServers || d.givesUpDisk || d.takesDown != noDowntime && !d.onlyPreserves {
 		all = slices.Concat(requires(replicasAreSaved), all)
 	}

@@ -126,7 +126,10 @@ func (m *model) isGateClosedByRisk() bool {
 	if m.status.IsDataAtRisk() && m.status.Has(health.UnderReplicated) || m.status.Has(health.PossiblyWiped) {
 		return !m.hasDone(actions.TrimLogs)
 	}
-	return m.status.IsDataAtRisk() && !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
+	if m.status.Has(health.RecordsUnreadable) && !lists.IsSubset(m.status.NodesWith(health.RecordsUnreadable), m.repaired) {
+		return true
+	}
+	return len(m.status.DataRisks) > 0 && !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
 }
 
 // mayRestartUngated reports whether a step may restart the given nodes although the command whatif

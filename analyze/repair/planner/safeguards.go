@@ -212,8 +212,9 @@ type disksAtStake struct {
 	// lost are the nodes whose old disks the cluster no longer uses, or may no longer use. absent
 	// is the subset of lost that is removed or unknown in the nodes configuration.
 	lost, absent []cluster.NodeID
-	// owners are all nodes whose disks must be kept: those in lost, and those that are down. A node
-	// that is down is left out if its storage state already keeps it from starting.
+	// owners are all nodes whose disks must be kept: those in lost, those that await the
+	// log-server role, and those that are down. A node that is down is left out if its storage state
+	// already keeps it from starting.
 	owners []cluster.NodeID
 	// logs are the logs that lack copies, or nil if any log may.
 	logs []cluster.LogID
@@ -229,7 +230,7 @@ func (m *model) disksAtStake() (disks disksAtStake) {
 	down := lists.Filter(m.status.Unresponsive, func(id cluster.NodeID) bool {
 		return !m.nodes().Member(id).State.IsOutOfService()
 	})
-	disks.owners = lists.SortedUnion(disks.lost, down)
+	disks.owners = lists.SortedUnion(disks.lost, down, m.status.AwaitingRole)
 	if !m.hasUnreadNodesets() && len(m.status.DataRisks) == 0 {
 		disks.logs = lists.SortedUnion(m.segmentsOn(disks.owners).Logs(),
 			m.status.Find(health.UnderReplicated).DamagedLogs)
@@ -242,6 +243,7 @@ func (m *model) disksAtStake() (disks disksAtStake) {
 func (m *model) mayLackCopies() bool {
 	kinds := []health.Kind{
 		health.UnderReplicated, health.PossiblyWiped, health.DisksNeeded, health.SequencerNeeded, health.StartUnsafe,
+		health.RecordsUnreadable,
 	}
 	return slices.ContainsFunc(kinds, m.status.Has) || m.capture().HasDamagedTopology() ||
 		len(m.nodesWithoutData())+len(m.absentFromPastedNodesets()) > 0

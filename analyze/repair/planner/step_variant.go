@@ -435,10 +435,13 @@ func varyRetainedVolume(entry *definition, model *model, args *message.Args) mes
 // varyLogServerRole adds the check of varyCheckNodesets if one of Args.Nodes has taken the id of a
 // former log server. Giving it the role amounts to an empty start of that log server.
 func varyLogServerRole(entry *definition, model *model, args *message.Args) message.Message {
-	if slices.ContainsFunc(args.Nodes, model.hasTakenID) {
-		return varyCheckNodesets(entry, model, args)
+	if !slices.ContainsFunc(args.Nodes, model.hasTakenID) {
+		return nil
 	}
-	return nil
+	if lists.All(args.Nodes, model.hasTakenID) { // the disk of the former log server is not theirs
+		entry.do, entry.reason = "Add log-server to the roles of {nodes}, and restart the {node|nodes}.", ""
+	}
+	return varyCheckNodesets(entry, model, args)
 }
 
 // varyRestoreOldDisk adapts the step that brings back old disks to two special cases, and then

@@ -72,12 +72,15 @@ func (d *describer) describeMember(id cluster.NodeID) Member {
 	}
 }
 
-// findAbsentMembers finds the segments whose nodesets list an absent node, or a node that never was
-// a log server, in the logs for which isSelected returns true. The result has up to three entries:
+// findAbsentMembers finds the segments whose nodesets list an absent node, or a node without the
+// log-server role, in the logs for which isSelected returns true. The result has up to three entries:
 // for the open, the sealed and the trimmed segments.
 func (d *describer) findAbsentMembers(isSelected func(cluster.LogID) bool) (found []AbsentMembers) {
 	isAbsent := cluster.OncePerNode(func(id cluster.NodeID) bool {
 		return d.snapshot.Presence(id).IsAbsent() || d.snapshot.Nodes.Member(id).WasNeverLogServer()
+	})
+	isAbsentOrSilent := cluster.OncePerNode(func(id cluster.NodeID) bool {
+		return isAbsent(id) || d.snapshot.Nodes.Member(id).AwaitsRole() && !d.evidence.MigratingMetadata
 	})
 	for _, stage := range []noderefs.SegmentState{noderefs.Open, noderefs.Sealed, noderefs.Trimmed} {
 		var nodes []cluster.NodeID
@@ -85,8 +88,12 @@ func (d *describer) findAbsentMembers(isSelected func(cluster.LogID) bool) (foun
 		if stage == noderefs.Open {
 			group.State = OpenSegment
 		}
+		isListed := isAbsentOrSilent
+		if group.Trimmed { // a node may drop its role once its segments are trimmed
+			isListed = isAbsent
+		}
 		for id, nodeset := range d.nodesets(stage, isSelected) {
-			if absent := lists.Filter(nodeset, isAbsent); len(absent) > 0 {
+			if absent := lists.Filter(nodeset, isListed); len(absent) > 0 {
 				nodes = append(nodes, absent...)
 				group.Loglets = append(group.Loglets, id)
 			}
@@ -186,13 +193,16 @@ func (d *describer) faultsElsewhere(loglet *Loglet, status *health.Status) (sent
 }
 
 // memberWarning returns a warning about the nodeset member with the given id if that member is
-// absent, has lost its copies, or has an unknown storage state. Otherwise it returns "".
+// absent, has lost its copies, lacks the log-server role, or has an unknown storage state. Otherwise
+// it returns "".
 func (d *describer) memberWarning(id cluster.NodeID) string {
 	if presence := d.snapshot.Presence(id); presence.IsAbsent() {
 		return fmt.Sprintf(absenceWarnings[presence], id)
 	}
 	if member := d.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {
 		return fmt.Sprintf("%v (%s) has no copies of the records.", id, member.Label())
+	} else if member.AwaitsRole() {
+		return fmt.Sprintf("%v lacks the log-server role, so it answers no reads and no writes.", id)
 	} else if member.HasUnknownState() {
 		return fmt.Sprintf("The quorums are unknown, because they depend on the storage state of %v.", id)
 	}

@@ -24,6 +24,38 @@ var excludingActions = []actions.Kind{
 	actions.MarkDataLoss, actions.DrainLogServer, actions.DrainFormerLogServer, actions.DrainUnlocatedServers,
 }
 
+// revivingActions make the log servers on their nodes answer again, if these have the role.
+var revivingActions = []actions.Kind{
+	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.StartAtFreeAddress,
+	actions.StartOnOriginalDisk, actions.StartPreviousRelease, actions.FixLoggedError, actions.RenewGeneration,
+	actions.FixMetadataAddresses, actions.RestoreNetwork, actions.FixNodeReachability,
+}
+
+// objectionsToReturn returns the reasons why it is unsafe for the step to make the log server of a
+// node answer that is marked as gone. Restate starts such a server on any disk, and believes it, so
+// the node must not be a possible member of any open segment.
+func (r *replay) objectionsToReturn(step *actions.Step) (reasons []string) {
+	if !r.IsAssessed() {
+		return nil
+	}
+	for _, id := range lists.SortedUnion(step.Args.Nodes, step.Args.OtherNodes) {
+		node := latestNodes(r.Status).Get(id)
+		if node == nil || node.StorageState != cluster.StorageGone || r.didFor(id, emptyingActions...) {
+			continue
+		}
+		isRevived := node.HasRole(cluster.RoleLogServer) && slices.Contains(revivingActions, step.Action)
+		if !isRevived && step.Action != actions.AddLogServerRole {
+			continue
+		}
+		for log := range r.Evidence().Capture.Logs.All() {
+			if r.mayBeInOpenSegment(id, log) {
+				reasons = append(reasons, fmt.Sprintf("lets %v answer for the open segment of log %d, although it is gone", id, log.ID))
+			}
+		}
+	}
+	return reasons
+}
+
 // objectionsToEmptyStart returns the reasons why it is unsafe for the step to let a node start with
 // an empty disk. The node must not be a possible member of any open segment, and the step must have
 // a precondition that checks the nodesets. A node that an earlier step has emptied is not checked

@@ -21,15 +21,25 @@ func drawDamage(t *rapid.T, id int) given.Fact {
 	if rapid.Bool().Draw(t, "works") {
 		return nil
 	}
-	switch state := rapid.SampledFrom([]string{removed, dataLoss, stopped, disabled, provisioning}).Draw(t, "state"); state {
+	states := []string{removed, dataLoss, stopped, disabled, provisioning, string(cluster.StorageGone), withoutRole}
+	switch state := rapid.SampledFrom(states).Draw(t, "state"); state {
 	case removed:
 		return given.Removed(id)
 	case stopped:
 		return given.Down(id)
+	case withoutRole: // a node without the role can run in any storage state
+		fact := given.All(given.LacksRole(cluster.RoleLogServer, id),
+			given.Storage(rapid.SampledFrom(cluster.StorageStates).Draw(t, "storage"), id))
+		if rapid.Bool().Draw(t, "runs") {
+			return fact
+		}
+		return given.All(fact, given.Down(id))
 	default:
 		return given.All(given.Storage(cluster.StorageState(state), id), given.Down(id))
 	}
 }
+
+const withoutRole = "without the log-server role"
 
 // drawOpenSegment returns a cluster with an open segment on some of its five nodes.
 func drawOpenSegment(t *rapid.T) given.Fact {
