@@ -245,7 +245,9 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		}
 	case actions.EnableScheduler:
 		op.enableScheduler(nodes)
-	case actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
+	case actions.AddLogServerRole:
+		op.addLogServerRole(nodes, step)
+	case actions.FixAddressPlaceholder, actions.EndMetadataMigration,
 		actions.RestoreMetadataRole, actions.RestartWithChange, actions.FixLoggedError:
 		op.restartWithDefaults(nodes)
 	case actions.RestoreNetwork, actions.FixNodeReachability, actions.DiagnoseFlakyNode, actions.ProbeNodes,
