@@ -182,7 +182,6 @@ var drainActions = []definition{
 		kind: actions.DrainLogServer, phase: phaseDrain, isMaintenance: true, changesPlacement: true,
 		do:      "Keep new log segments off {nodes}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
-		warning: "Keep the log-server role of {nodes} until the segments are trimmed.",
 
 		vary:     varyDrainLogServer,
 		requires: requires(metadataIsWritable, logServersSuffice),

@@ -209,9 +209,13 @@ func varyStoreAccess(entry *definition, model *model, args *message.Args) (addit
 	return message.New("Replace HOST with the server that waits.").Append(addition)
 }
 
-// varyDrainLogServer adds a wait if the nodes learn of the drain by polling an external store.
+// varyDrainLogServer says to keep the role, without which a drained node no longer serves its old
+// segments. It also adds a wait if the nodes learn of the drain by polling an external store.
 // Measured with etcd: a reconfiguration within 10 seconds selected the drained server again.
-func varyDrainLogServer(entry *definition, model *model, _ *message.Args) message.Message {
+func varyDrainLogServer(entry *definition, model *model, args *message.Args) message.Message {
+	if entry.kind == actions.DrainLogServer {
+		entry.followUp = args.Expand("Keep the log-server role of {nodes} until the segments are trimmed.")
+	}
 	if model.capture().MetadataStore.IsExternal {
 		entry.do += " Then wait at least 10 seconds, until the nodes have read the change from the metadata store."
 	}

@@ -47,7 +47,7 @@
   exit: [1]
   json:
     captures.0.health.service: outage
-    captures.0.health.data: unknown
+    captures.0.health.data: at-risk
   says: ['Add log-server to the roles of N1', 'Keep all disks and snapshots']
 
 # A copy of that node has all roles, but not its directory db. It has sealed its logs.
