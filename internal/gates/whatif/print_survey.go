@@ -68,6 +68,10 @@ func addSurvey(p *page.Page, survey *FailureSurvey) {
 		label = "Without " + wording.JoinAnd(survey.AssumedDown) + ", check would report"
 	}
 	diagnosis.AddLabelledVerdict(p, label, survey.Current).IsHeadline = isVerdictFirst
+	if survey.Before.Basis == health.MetadataOnly {
+		p.AddLine("The survey assumes that all ", wording.If(len(survey.AssumedDown) > 0, "other "),
+			"nodes are up, which the capture does not show.")
+	}
 	addPlanOrPointer(p, survey.Steps)
 	p.AddBlankLine()
 	shown := lists.Filter(survey.Failures, func(failure FailureCase) bool {
