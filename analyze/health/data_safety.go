@@ -20,6 +20,9 @@ type DataSafety struct {
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
 	SnapshotCoverage SnapshotCoverage
+	// ReliesOnUnseenSnapshots is true if a trimmed log counts as covered only because the nodes report
+	// a snapshot. They report it from memory, so they would not notice that the bucket has lost it.
+	ReliesOnUnseenSnapshots bool
 	// DataRisks lists the partitions of which no correct new replica can be built.
 	DataRisks []DataRisk
 	// LostDisks are the unresponsive nodes whose data is known to be lost or damaged. Data assumes
@@ -163,6 +166,9 @@ func findDataSafety(facts *sim.ClusterEvidence, shown dataEvidence) DataSafety {
 		if len(facts.EffectivePartitions) > 0 || isInUse || partition.LeftLocalLog != sim.No {
 			safety.addPartitionData(partition)
 			worst = max(worst, partition.Safety())
+			if partition.Trimmed != nil && partition.Trimmed.Covered == sim.Yes && facts.Capture.Repository == nil {
+				safety.ReliesOnUnseenSnapshots = true
+			}
 		}
 	}
 	safety.Data, safety.dataEvidence = shown.conclude(worst), shown
