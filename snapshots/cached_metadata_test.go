@@ -331,7 +331,7 @@ func TestFinish_CountsMembersOfCachedLogsBesideTheDocument(t *testing.T) {
 	table := tableOf(t, documents.LiveLogs, 6, segmentRow(0, 1, 2), segmentRow(0, 2, 3))
 	s := builderOf(nodes, logsJSON(segmentJSON(1, "[1]"))).Finish(withTables(table))
 	got := *s.EffectiveMetadata().Logs.Get(0).Tail().Placement.MemberCounts
-	if want := (cluster.MemberCounts{Distinct: 2, Disabled: 1, Lost: 1}); got != want {
+	if want := (cluster.MemberCounts{Distinct: 2, Disabled: 1, Lost: 1, AwaitingRole: 1}); got != want {
 		t.Errorf("MemberCounts = %+v, want %+v", got, want)
 	}
 }

@@ -21,7 +21,7 @@ const (
 	// have recorded, so that they refuse its connections until it restarts.
 	FaultGenerationReused Kind = "generation-reused"
 	// FaultClockSkew means that peers can connect to the node but consider it dead, and that
-	// timestamps or a server log show clock skew.
+	// timestamps or a server log suggest clock skew. Overload can leave the same timestamps.
 	FaultClockSkew Kind = "clock-skew"
 	// FaultConsideredDead means that peers can connect to the node but consider it dead, and that
 	// the capture does not show why.
@@ -81,8 +81,8 @@ var faultTexts = []faultText{
 	{FaultUnprovisioned, "{runs|run} without {its|their} data, and {waits|wait} to be provisioned", "empty disk"},
 	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using a stale generation",
 		"reused node id"},
-	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew",
-		"clock skew"},
+	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew or overload",
+		"skew or overload"},
 	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead",
 		"considered dead"},
 	{FaultPartitioned, "{is|are} running, but affected by a network partition", "network partition"},

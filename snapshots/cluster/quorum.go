@@ -222,6 +222,8 @@ type MemberCounts struct {
 	Undetermined, Unknown, Removed, Unlisted, Disabled int
 	// Lost counts the members that have no usable copy of the records.
 	Lost int
+	// AwaitingRole counts the members that have their copies, but lack the log-server role.
+	AwaitingRole int
 }
 
 // Add increments the counters that match the class and the state of the given member. It does not
@@ -229,6 +231,8 @@ type MemberCounts struct {
 func (c *MemberCounts) Add(member Member) {
 	if member.IsLost() {
 		c.Lost++
+	} else if member.AwaitsRole() {
+		c.AwaitingRole++
 	}
 	switch {
 	case member.Class == Unknown:

@@ -280,7 +280,7 @@ func (p *Partition) CanRebuild() Tristate {
 		return No
 	case hole != nil && hole.Covered != Yes:
 		return hole.Covered
-	case p.OpenSegmentLost:
+	case p.MayLackRecords():
 		return Unknown
 	}
 	return Yes

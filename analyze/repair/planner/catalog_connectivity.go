@@ -102,7 +102,8 @@ var connectivityActions = []definition{
 	// FixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
 	{
 		kind: actions.FixClock, phase: phaseFixConfiguration,
-		do:             "Synchronize the {clock|clocks} of {nodes}, for example with NTP.",
+		do: "Synchronize the {clock|clocks} of {nodes}, for example with NTP. " +
+			"If the clocks already agree, look for an overload of {nodes}.",
 		verifiesAtPeer: true,
 
 		warnKeepRunning: true,

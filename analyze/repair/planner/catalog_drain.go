@@ -87,6 +87,8 @@ var drainActions = []definition{
 	// partitions, unless that would lower it in some scope.
 	{
 		kind: actions.RaiseReplication, phase: phasePrepareRemoval, isMaintenance: true, changesPlacement: true,
+		createsReplicas: true,
+
 		do:           "Raise the replication of the logs and the partitions.",
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: verifyNewReplication,
@@ -119,6 +121,8 @@ var drainActions = []definition{
 	// RaisePartitionReplication sets the partition replication to Args.Replication.
 	{
 		kind: actions.RaisePartitionReplication, phase: phasePrepareRemoval, isMaintenance: true, changesPlacement: true,
+		createsReplicas: true,
+
 		do:      "Raise the partition replication.",
 		command: "restatectl config set --partition-replication {replication}",
 
@@ -202,6 +206,8 @@ var drainActions = []definition{
 	// DrainWorker moves all partitions off the workers Args.Nodes.
 	{
 		kind: actions.DrainWorker, phase: phaseDrain, isMaintenance: true, changesPlacement: true,
+		createsReplicas: true,
+
 		do:      "Move the partitions off {nodes}.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
@@ -225,6 +231,8 @@ var drainActions = []definition{
 	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen.
 	{
 		kind: actions.UnfreezePlacement, phase: phaseDrain, isMaintenance: true, changesPlacement: true,
+		createsReplicas: true,
+
 		do:          "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
 		command:     "restatectl partitions placement unfreeze{partition args}",
 		listsRanges: true,

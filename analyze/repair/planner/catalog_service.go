@@ -211,7 +211,7 @@ var serviceActions = []definition{
 		reason:        onlyInMemoryReason,
 		command:       flushCommand,
 		warning:       "The command also compacts the stores, which may be costly if they are large.",
-		verification:  "It prints OK for each running worker, and an error for each node that is down.",
+		verification:  "It prints OK for each worker that runs a partition, and an error for each node that is down.",
 
 		vary:     varyUrgentSave,
 		requires: requires(noOtherClusterRuns),

@@ -121,6 +121,9 @@ type definition struct {
 	// changesPlacement is true if the step changes a nodeset or can move the leader of a partition.
 	// Restate then has to seal logs: see beginsSeal, which also covers new nodes and restarts.
 	changesPlacement bool
+	// createsReplicas is true if the step makes Restate start replicas on other workers. A step that adds
+	// a node need not set it: see newReplicaGuard.
+	createsReplicas bool
 	// isPassive is true if the operator only looks, waits, saves or edits files, or redirects clients.
 	// Such a step cannot lead to a seal, and need not be tested on a real cluster (see IsUntested).
 	isPassive bool

@@ -56,6 +56,9 @@ func (d *definition) preconditions() []*precondition {
 	if d.starts != noServer || d.takesDown == stopsNodes {
 		all = slices.Concat(all, requires(noOtherClusterRuns))
 	}
+	if guard := d.newReplicaGuard(); guard != nil {
+		all = slices.Concat(all, requires(guard))
+	}
 	if d.returnGuard != nil {
 		all = slices.Concat(all, requires(d.returnGuard))
 	}

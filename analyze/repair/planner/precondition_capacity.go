@@ -334,7 +334,10 @@ func (m *model) partitionsAwaitingSpare(nodes []cluster.NodeID) (ids []cluster.P
 // unprotectedPartitions returns the partitions of which a new replica cannot, or may not, be built.
 func (m *model) unprotectedPartitions() []cluster.PartitionID {
 	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
-		return p.CanRebuild() != sim.Yes && !m.snapshotted.includes(p.ID)
+		hole := p.LastHole()
+		onlyLacksRecords := p.CanRebuild() == sim.Unknown && (hole == nil || hole.Covered == sim.Yes)
+		isRepaired := m.snapshotted.includes(p.ID) || onlyLacksRecords && !m.mayLackRecordsOf(p)
+		return p.CanRebuild() != sim.Yes && !isRepaired
 	})
 }
 

@@ -111,10 +111,13 @@ func (p precondition) unless(isExempt func(*model, message.Args) bool) *precondi
 
 // canSealNow reports whether all serving logs can be sealed in the captured cluster, without any
 // start or repair. Otherwise no advice that lacks the precondition sealCanFinish may suggest a new
-// node. During a network partition, a log may serve although it is not known to accept writes.
+// node. A log counts as serving unless it is known to be unavailable, because during a network
+// partition it may serve although it is not known to accept writes.
 func (m *model) canSealNow() bool {
 	captured := model{simulator: m.simulator}
-	return !m.status.Has(health.CannotSeal) && sealCanFinish.holds(&captured, message.Args{}) != sim.No
+	mayServe := func(id cluster.LogID) bool { return m.status.Logs.State(id) != health.Unavailable }
+	return !m.status.Has(health.CannotSeal) &&
+		!slices.ContainsFunc(logsCanBeSealed.blockedLogs(&captured, message.Args{}), mayServe)
 }
 
 // returnedMembersAreUp guards the step that spreads the logs over the log servers that have come

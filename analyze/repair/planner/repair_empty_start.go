@@ -438,6 +438,8 @@ func (d *definition) addJoinChecks(model *model, step *actions.Step, action *act
 	switch {
 	case action.AddsNodes && d.isIndependent && !model.canSealNow(): // no precondition withholds such advice
 		step.Do = message.New("Do not add a node while logs cannot be sealed. Repair that first, and check again.")
+	case action.AddsNodes && d.isIndependent && !model.mayAddNodeNow():
+		step.Do = message.New("Do not add a node while logs may lack records. Repair that first, and check again.")
 	case d.starts == newServers, action.AddsNodes:
 		model.addJoinInstruction(step, nil)
 	case d.starts == withoutData:

@@ -121,8 +121,9 @@ const (
 )
 
 // diskSafeguards returns the safeguards that protect disks and snapshots. They tell the operator
-// which ones to keep, and forbid removing their nodes or starting them with an empty disk. The list
-// includes safeguards that do not apply to this cluster: their field holds is false.
+// which ones to keep, and forbid removing their nodes, starting them with an empty disk, or restarting
+// a node whose replicas may not have written their last records to disk. The list includes safeguards
+// that do not apply to this cluster: their field holds is false.
 func (m *model) diskSafeguards() []safeguard {
 	disks, keepsAll := m.disksAtStake(), m.mustKeepAllDisks()
 	on := func(nodes []cluster.NodeID) message.Args { return message.Args{Nodes: nodes, Logs: disks.logs} }
@@ -151,6 +152,10 @@ func (m *model) diskSafeguards() []safeguard {
 			"or start {it|them} with an empty disk or from a backup."},
 		{mayStart && len(startsEmpty) > 0, on(startsEmpty), unlessAStep,
 			"do not start {any} with an empty disk or from a backup."},
+		// If an open segment may be hidden, commandSafeguards forbids every restart.
+		{mayStart && m.mayHaveLastCopiesInMemory() && !m.mayHideOpenSegment(), on(nil), unlessAStep,
+			"do not restart any node before you have checked a full capture: " +
+				"running nodes may have the last copies only in memory."},
 	}
 }
 
@@ -236,6 +241,14 @@ func (m *model) disksAtStake() (disks disksAtStake) {
 			m.status.Find(health.UnderReplicated).DamagedLogs)
 	}
 	return disks
+}
+
+// mayHaveLastCopiesInMemory reports whether the log servers may have no copy of some records, and
+// the capture lacks the live state that would show whether replicas have written them to disk.
+func (m *model) mayHaveLastCopiesInMemory() bool {
+	status := m.status
+	isExport := status.Basis == health.MetadataOnly && !status.Has(health.OnlyDataDirs)
+	return isExport && (status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost))
 }
 
 // mayLackCopies reports whether the capture shows a reason why some records may have too few copies.

@@ -142,7 +142,7 @@ func (n *protectionNeeds) add(facts *sim.ClusterEvidence, id cluster.PartitionID
 		}
 	} else if partition.IsStranded() {
 		n.stranded = append(n.stranded, id)
-	} else if isUncovered {
+	} else if isUncovered || partition.MayLackRecords() && !WaitsForAbsentNodes(facts, partition) {
 		n.snapshotMissing = append(n.snapshotMissing, id)
 	}
 	mayBeOnlyOnDisks := isInNoRunningReplica || hasParkedReplica

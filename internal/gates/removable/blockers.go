@@ -380,16 +380,9 @@ func (r *removalChecker) describeRisk(risk *RemainingRisk, budget *sim.Budget) s
 		return when + ", losing " + wording.JoinOr(critical) + " would " + effect + "."
 	}
 	endsQuorum := func(loss sim.Loss) bool { return loss.Metadata }
-	warning := wording.JoinNonEmpty(" ",
+	return wording.JoinNonEmpty(" ",
 		describe(risk.CriticalForWrites, endsNewSegments, "prevent new log segments"),
 		describe(risk.CriticalForMetadata, endsQuorum, "break the metadata quorum"))
-	if warning == "" {
-		return ""
-	}
-	if planner.ObjectionTo(r.status, actions.Action{Kind: actions.AddLogServer}) != nil {
-		return warning
-	}
-	return warning + " Consider adding a node first."
 }
 
 // evaluateJointRemoval evaluates removing the selected nodes together. That includes nodes which

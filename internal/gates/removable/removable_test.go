@@ -526,7 +526,7 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 	want := &removable.RemainingRisk{
 		CriticalForWrites: []cluster.NodeID{1, 3}, CriticalForMetadata: []cluster.NodeID{1, 3},
 		Warning: "After the removal, losing N1 or N3 would prevent new log segments. " +
-			"After the removal, losing N1 or N3 would break the metadata quorum. Consider adding a node first.",
+			"After the removal, losing N1 or N3 would break the metadata quorum.",
 	}
 	if diff := cmp.Diff(want, report.Nodes[0].RemainingRisk); diff != "" {
 		t.Errorf("remaining risk without N2 mismatch (-want +got):\n%s", diff)
@@ -712,7 +712,7 @@ func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 	if !slices.Equal(risk.CriticalForWrites, []cluster.NodeID{3}) {
 		t.Errorf("CriticalForWrites = %v, want only N3", risk.CriticalForWrites)
 	}
-	const want = "With or without the removal, losing N3 would prevent new log segments. Consider adding a node first."
+	const want = "With or without the removal, losing N3 would prevent new log segments."
 	if risk.Warning != want {
 		t.Errorf("the warning is %q, want %q", risk.Warning, want)
 	}

@@ -279,7 +279,7 @@
   json:
     captures.0.plan.0.action: flush-replicas
     'captures.0.health.conditions.#(kind=="cannot-replay").uncertain_partitions': [0, 2]
-  says: [may not start again, '(?s)storage compact.*--log-replication.*worker\.snapshots\.destination']
+  says: [may not start again, '(?s)storage compact.*worker\.snapshots\.destination.*snapshots create 0 2.*--log-replication.*--trim-log']
 - run: removable N2 single-copy-before-a-trim/removed.tar.gz
   exit: [1]
   says: ['(?s)storage compact.*worker\.snapshots\.destination']
@@ -293,12 +293,12 @@
 - run: whatif --replication 2 single-copy-before-a-trim/removed.tar.gz
   exit: [1]
   json: {obstacle: failed-precondition}
-# A flush raises the durable LSNs.
+# A flush raises the durable LSNs, but does not help a new replica.
 - run: whatif --replication 2 single-copy-before-a-trim/removed.tar.gz
   edit: [{files: '*.json', replace: '"durable_log_lsn":0', with: '"durable_log_lsn":855'}]
-  exit: [0]
-  says: [config set --log-replication]
-  never: [storage compact]
+  exit: [1]
+  says: [before a snapshot]
+  never: [storage compact, config set]
 - run: upgrade --to 1.8.1 single-copy-before-a-trim/removed.tar.gz
   exit: [1]
   says: [storage compact]

@@ -1,0 +1,38 @@
+package planner
+
+import (
+	"testing"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/health/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+)
+
+// lacksRecords is a log whose sealed segment has a write quorum of removed members.
+var lacksRecords = given.All(given.SealedOn(1, 4, 5), given.Removed(4, 5))
+
+func TestNewReplicasCanRead_Decisions(t *testing.T) {
+	withoutRoles := given.All(given.SealedOn(1, 4, 5), given.LacksRole(cluster.RoleLogServer, 4, 5))
+	afterSnapshot := afterAction(actions.CreateMissingSnapshots.For(message.Partitions(0)))
+	checkPrecondition(t, newReplicasCanRead, message.Args{}, actions.CreateMissingSnapshots, []preconditionRow{
+		{"two members removed", lacksRecords, nil, sim.No},
+		{"one member removed", given.All(given.SealedOn(1, 4, 5), given.Removed(5)), nil, sim.Yes},
+		{"two members removed, on an export", given.All(lacksRecords, given.OnlyMetadata), nil, sim.No},
+		{"a snapshot covers the segment", given.All(lacksRecords, given.Snapshot(150)), nil, sim.Yes},
+		{"a snapshot covers a part of the segment", given.All(lacksRecords, given.Snapshot(50)), nil, sim.No},
+		{"after a snapshot", lacksRecords, afterSnapshot, sim.Yes},
+		{"after a flush", lacksRecords, afterAction(actions.FlushReplicas.For(message.Partitions(0))), sim.No},
+		{"after the return of an old disk", lacksRecords, afterStep(actions.StartRemovedNode, 4), sim.Yes},
+		{"two members without the role", withoutRoles, nil, sim.No},
+		{"after the return of the role", withoutRoles, afterStep(actions.AddLogServerRole, 4, 5), sim.Yes},
+	})
+	checkPrecondition(t, newReplicasCanRead, message.Partitions(1), "", []preconditionRow{
+		{"only another partition lacks records", lacksRecords, nil, sim.Yes},
+	})
+	checkPrecondition(t, newNodeCanRead, message.Args{}, actions.CreateMissingSnapshots, []preconditionRow{
+		{"a new node", lacksRecords, nil, sim.No},
+		{"a new node during an outage", given.All(lacksRecords, given.Down(2, 3)), nil, sim.Yes},
+	})
+}
