@@ -22,6 +22,10 @@ func init() {
 			setUp: (*operator).removeSpareLogServers, run: survivesKillOfAll(actions.FlushReplicas),
 		},
 		{
+			name: "one-of-two-members-removed-whole-plan", start: startWithSpareLogServers(1, false),
+			setUp: (*operator).removeSpareLogServers, run: raisesReplicationAfterSnapshots,
+		},
+		{
 			name: "two-of-three-members-removed", start: startWithSpareLogServers(2, false),
 			setUp: (*operator).removeSpareLogServers, run: survivesKillOfAll(actions.FlushReplicas),
 		},
@@ -107,4 +111,14 @@ func survivesKillOfAll(kind actions.Kind) func(*operator) {
 		op.Eventually("read after the crash", op.ledger.verify)
 		op.logf("all partitions serve with all %d writes after the crash", op.ledger.count())
 	}
+}
+
+// raisesReplicationAfterSnapshots is the run that follows the whole plan under replication 1. No gate
+// may find a stuck replica, and each partition must end with two active ones.
+func raisesReplicationAfterSnapshots(op *operator) {
+	op.mustNotStall = true
+	repairsDirectly("nodeset-removed-node")(op)
+	op.awaitReplicas()
+	op.awaitRow(fmt.Sprintf("(SELECT count(*) AS n FROM partition_state WHERE lower(replay_status) = 'active') WHERE n = %d",
+		2*partitions))
 }

@@ -90,6 +90,8 @@ type operator struct {
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.
 	mustRepairAtOnce bool
+	// mustNotStall makes it a product fault if a gate allows a restart only because replicas are stuck.
+	mustNotStall bool
 	// hasBucketAtHand makes the operator give a node the snapshot destination before its empty
 	// start, if the step offers that.
 	hasBucketAtHand bool

@@ -93,6 +93,9 @@ func (op *operator) awaitPermission(id int, reader permissionReader) {
 		if !reader.allows(answer) {
 			return errors.New(answer)
 		}
+		if op.mustNotStall && reader.stalled != "" {
+			productFault("replicas are stuck before the restart of N%d: %s", id, answer)
+		}
 		return nil
 	})
 }
