@@ -63,7 +63,7 @@ func (state *State) WithTrimmed(trimmed lint.Set) *State {
 		return isEffect && state.IsAboutData(f.Rule) &&
 			lists.All(f.Finding.CausedBy, func(cause string) bool { return isHarmless[cause] })
 	})
-	if state.hasDataError() && !informed.hasDataError() {
+	if state.hasErrorWithRisk() && !informed.hasErrorWithRisk() {
 		informed.Facts = maps.Clone(state.Facts)
 		informed.Facts[Health] = maps.Clone(state.Facts[Health])
 		informed.Facts.Of(Health)[DataFact] = analyze.FactValue{Text: string(DataUnverified)}
@@ -71,9 +71,9 @@ func (state *State) WithTrimmed(trimmed lint.Set) *State {
 	return &informed
 }
 
-func (state *State) hasDataError() bool {
+func (state *State) hasErrorWithRisk() bool {
 	return slices.ContainsFunc(state.Findings, func(f Record) bool {
-		return f.Severity == lint.Error && state.IsAboutData(f.Rule)
+		return f.Severity == lint.Error && f.CanPutDataAtRisk()
 	})
 }
 

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/base/lists"
@@ -39,6 +38,9 @@ type ErrorPeriod struct {
 	baseline  *observation    // the last one before an error that only a comparison shows
 	vanished  Window          // when an Undecided error ceased to be reported
 	doubt     statediff.Doubt // why the error is Undecided
+	// harmfulIn is the last capture in which the error stood for a risk to data, and harmlessIn the
+	// last that showed the error without such a risk. At most one is set. See followRiskOf.
+	harmfulIn, harmlessIn *observation
 	// untrimmedAt is the time of the last capture that proved that one of the affected segments was
 	// not trimmed yet. firstTrimAfter is the time of the last capture in which some log still listed
 	// all of its affected segments. Each is 0 if there is no such capture.
@@ -92,7 +94,7 @@ var impacts = map[Impact]struct {
 // release frees the captures that the period refers to.
 func (p *ErrorPeriod) release() {
 	p.releaseCapture()
-	p.baseline = nil
+	p.baseline, p.harmfulIn, p.harmlessIn = nil, nil, nil
 	p.sightings = nil
 	p.first, p.told = nil, nil
 }
@@ -231,6 +233,7 @@ func (h *historian) addPresent(now *observation, shown [][]shownError, changes [
 		for _, record := range records {
 			period.prolong(now, record)
 		}
+		h.followRiskOf(period, now, records)
 	}
 	return events
 }
@@ -480,7 +483,7 @@ func markKeyChanges(changes []Event, matches func(*Event) bool) (titles []string
 
 // prolong extends the period p to the current observation, now. record is one of the findings of
 // the error in that observation. prolong updates the affected segments, logs and partitions of p,
-// and its Impact.
+// and its Impact, apart from what followRiskOf decides.
 func (p *ErrorPeriod) prolong(now *observation, record shownError) {
 	if p.last != now {
 		p.dateTrim()
@@ -508,10 +511,6 @@ func (p *ErrorPeriod) prolong(now *observation, record shownError) {
 		p.Impact, p.Ending, p.Resolution = ImpactData, Undecided, p.doubt.Clause()
 	case now.showsOutage() && p.isAboutService && p.Rule != lint.RuleNodeDead:
 		p.Impact = ImpactOutage
-	case now.showsRisk() && now.state.IsAboutData(p.Rule):
-		p.Impact = ImpactData
-		p.RecordsLost = p.RecordsLost || now.hasLostRecords()
-		p.isLoss = p.isLoss || intersects(p.partitions, now.partitionsWith(health.ReplicasParked))
 	}
 }
 

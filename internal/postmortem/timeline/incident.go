@@ -121,28 +121,30 @@ func (t *Timeline) hasInputAfter(p *Period) bool {
 
 // errorIncidents returns an incident for each error that is neither a part of an outage nor the
 // effect of another error.
-func errorIncidents(errors []*ErrorPeriod) (incidents []*Incident) {
-	for _, p := range lists.Filter(errors, func(p *ErrorPeriod) bool { return p.standsAlone }) {
-		incident := &Incident{Period: p.Period, Partitions: p.partitions, details: p.describeEnding()}
-		incident.errors, incident.resolution = append([]*ErrorPeriod{p}, p.effects...), p.Resolution
-		incident.Title += wording.If(p.laterTitle != "", ". Later: "+p.laterTitle)
-		if p.Node != 0 {
-			incident.Nodes = []cluster.NodeID{p.nodeID()}
-		}
-		if p.HasEnded() {
-			incident.Ending = Resolved
-		}
-		if p.Impact == ImpactOutage { // the error has outlasted its outage
-			incident.Impact = ImpactOther
-		}
-		// Blame the member only for a loss among its effects. Another loss at the same time may have
-		// another cause.
-		if p.isAboutMember {
-			incident.RecordsLost = slices.ContainsFunc(p.effects, func(e *ErrorPeriod) bool { return e.RecordsLost })
-		}
-		incidents = append(incidents, incident)
+func errorIncidents(errors []*ErrorPeriod) []*Incident {
+	return lists.Map(lists.Filter(errors, func(p *ErrorPeriod) bool { return p.standsAlone }), (*ErrorPeriod).newIncident)
+}
+
+// newIncident returns the incident that consists of the error p and its effects.
+func (p *ErrorPeriod) newIncident() *Incident {
+	incident := &Incident{Period: p.Period, Partitions: p.partitions, details: p.describeEnding()}
+	incident.errors, incident.resolution = append([]*ErrorPeriod{p}, p.effects...), p.Resolution
+	incident.Title += wording.If(p.laterTitle != "", ". Later: "+p.laterTitle)
+	if p.Node != 0 {
+		incident.Nodes = []cluster.NodeID{p.nodeID()}
 	}
-	return incidents
+	if p.HasEnded() {
+		incident.Ending = Resolved
+	}
+	if p.Impact == ImpactOutage { // the error has outlasted its outage
+		incident.Impact = ImpactOther
+	}
+	// Blame the member only for a loss among its effects. Another loss at the same time may have
+	// another cause.
+	if p.isAboutMember {
+		incident.RecordsLost = slices.ContainsFunc(p.effects, func(e *ErrorPeriod) bool { return e.RecordsLost })
+	}
+	return incident
 }
 
 // addLoggedLosses returns incidents, extended by the possible losses of records that the server

@@ -18,6 +18,8 @@ import (
 type healthModel interface {
 	// Find returns the condition of the given kind, or the zero value.
 	Find(health.Kind) health.Condition
+	// NodesWith returns the nodes of all conditions of the given kinds, in ascending order.
+	NodesWith(...health.Kind) []cluster.NodeID
 	// DescribeDataLoss returns a sentence on what is lost or may be lost, or "".
 	DescribeDataLoss() string
 }
@@ -270,7 +272,7 @@ func (o *observation) describeRisk() string {
 		}
 	}
 	for _, f := range o.state.Findings {
-		if f.Severity > lint.Note && !f.Affected.IsTrimmed() && o.state.IsAboutData(f.Rule) {
+		if f.Severity > lint.Note && !f.Affected.IsTrimmed() && o.isCauseOfRisk(f) {
 			return f.Title()
 		}
 	}

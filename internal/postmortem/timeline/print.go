@@ -132,8 +132,8 @@ func addIncidents(p *page.Page, tl *Timeline) []*Incident {
 	previous := ""
 	rows := lists.Map(shown, func(i *Incident) []string {
 		title := page.BindLabels(i.Title) + wording.If(i.Suppressed, " (suppressed)")
-		isRepeat := title == previous
-		previous = title
+		isRepeat := i.impactLabel()+title == previous
+		previous = i.impactLabel() + title
 		if isRepeat {
 			title = "The same again"
 		}

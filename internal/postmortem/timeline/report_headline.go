@@ -429,6 +429,18 @@ func (t *Timeline) describeOtherOutages() string {
 	return "The cluster also had an outage" + wording.If(length != "", " of "+length) + "."
 }
 
+// describeEarlierRisk returns sentences on the worst risk to data, with its cause and its times, if
+// the headline is about a mere error. That happens if the error is still open, and the risk is not.
+// Otherwise the result is "".
+func (t *Timeline) describeEarlierRisk() string {
+	risk := lists.FindFirst(t.Incidents, func(i *Incident) bool { return i.Impact == ImpactData && !i.Suppressed })
+	if risk == nil || t.Incidents[0].Impact != ImpactOther {
+		return ""
+	}
+	s := t.summarizeRisk(risk)
+	return wording.JoinNonEmpty(" ", s.headline(), s.Details())
+}
+
 // describeLongest returns the bounds of the length of the longest incident. If the lengths are
 // known only roughly, the two bounds may come from different incidents.
 func describeLongest(incidents []*Incident) string {

@@ -74,7 +74,7 @@ func (t *Timeline) summarize(caveats []string) Summary {
 		s = t.summarizeWorst(t.Incidents[0])
 		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
 			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
-		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat),
+		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat), t.describeEarlierRisk(),
 			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
 	}
 	s.Restore = t.describeRestores()
