@@ -237,6 +237,7 @@ var queryNames = map[documents.Kind]string{
 
 // otherRequestNames describe the requests that only a new capture can repeat.
 var otherRequestNames = map[documents.Kind]string{
+	documents.IngressReads:    "the test of the ingresses",
 	evidence.SegmentProbe:     "the request for the copies of a sealed segment",
 	evidence.ServerLogRequest: "the copy of a server log",
 	documents.ClusterMarker:   "the request for a data directory",

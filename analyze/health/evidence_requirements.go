@@ -103,6 +103,21 @@ var Requirements = []Requirement{
 		isLost: mayHideNodeState,
 	},
 	{
+		Evidence: "that no node has stopped during the capture", NeededBy: predictions,
+		Sources: []documents.Kind{documents.LiveNodes},
+		isLost:  hasFailedAsWhole,
+	},
+	{
+		Evidence: "the segments that only the running nodes list", NeededBy: predictions,
+		Sources: []documents.Kind{documents.LiveLogs},
+		isLost:  hasFailedAsWhole,
+	},
+	{
+		Evidence: "whether a partition has failed to respond to a read", NeededBy: allButData,
+		Sources: []documents.Kind{documents.IngressReads},
+		isLost:  hasFailedAsWhole,
+	},
+	{
 		Evidence: "that the leader of each partition is active", NeededBy: allButData, mayRefuteOutage: true,
 		Sources: []documents.Kind{documents.LiveProcessors},
 		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
@@ -207,6 +222,12 @@ var Requirements = []Requirement{
 		Sources: []documents.Kind{documents.SnapshotRepository},
 		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return hasTrimmedLog(status.evidence) },
 	},
+}
+
+// hasFailedAsWhole is the test for evidence that only one request provides, and that the queried
+// node has without asking its peers.
+func hasFailedAsWhole(_ *Status, failed *evidence.FailedRequest) bool {
+	return len(failed.MissingNodes) == 0
 }
 
 // lacksDocument returns a test for the loss of a metadata document, for which the copy that a node

@@ -145,6 +145,16 @@ func (c *Capture) snapshotDestination() repository.Destination {
 // script saves the listings of snapshot repositories.
 var scriptListingPattern = text.LazyRegexp(`^snapshots/[^/]+\.txt$`)
 
+// scriptListings returns the listings of snapshot repositories that the capture script has saved.
+// c.Record must not be nil.
+func (c *Capture) scriptListings() []*documents.Document {
+	dir, _ := path.Split(string(c.Record.Source.Name))
+	return lists.Filter(c.Documents, func(d *documents.Document) bool {
+		relative, isInCapture := strings.CutPrefix(string(d.Source.Name), dir)
+		return d.Kind == documents.SnapshotRepository && isInCapture && scriptListingPattern().MatchString(relative)
+	})
+}
+
 // judgeScriptListings marks the capture script's listings of the snapshot repository as complete or
 // as partial. Only a complete listing proves that an unlisted file does not exist.
 //
@@ -155,11 +165,7 @@ func (c *Capture) judgeScriptListings() {
 	if c.Record == nil {
 		return
 	}
-	dir, _ := path.Split(string(c.Record.Source.Name))
-	saved := lists.Filter(c.Documents, func(d *documents.Document) bool {
-		relative, isInCapture := strings.CutPrefix(string(d.Source.Name), dir)
-		return d.Kind == documents.SnapshotRepository && isInCapture && scriptListingPattern().MatchString(relative)
-	})
+	saved := c.scriptListings()
 	isUndamaged := func(d *documents.Document) bool { return d.Complete }
 	switch {
 	case len(saved) == 0:

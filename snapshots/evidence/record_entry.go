@@ -192,8 +192,12 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 			}
 		}
 	}
+	hasIngressReads := gjson.GetBytes(content, "has_ingress_reads")
+	if hasIngressReads.Bool() {
+		record.answered = append(record.answered, FailedRequest{Kind: documents.IngressReads})
+	}
 	if listsAllOutputs {
-		outputs.addIngressReads(gjson.GetBytes(content, "has_ingress_reads"))
+		outputs.addIngressReads(hasIngressReads)
 		record.outputs = outputs
 	}
 	record.discardUndeliveredStoreRequests(observations)

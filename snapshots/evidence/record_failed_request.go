@@ -472,13 +472,14 @@ func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 		return request.sampleFile != "" && c.HasInputFile(request.sampleFile)
 	}
 	hasNamedSamples := slices.ContainsFunc(c.Record.answered, hasSample)
+	hasListing := c.Repository != nil && (c.Repository.HasListing || len(c.scriptListings()) > 0)
 	return func(request *FailedRequest) bool {
 		switch name := request.fileName(); {
 		case request.Kind.IsStored():
 			isCompactSchema := request.Kind == documents.SchemaRegistry && c.CompactSchema
 			return isCompactSchema || c.DocumentByKey(request.Key) != nil
 		case request.Kind == documents.SnapshotRepository:
-			return c.Repository != nil
+			return hasListing
 		case request.Kind == documents.ProgressSample:
 			return !hasNamedSamples || hasSample(*request)
 		case name == "" || c.HasInputFile(name):
@@ -487,13 +488,15 @@ func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 			return observers[request.Through]
 		case request.Kind == StatusRequest:
 			return hasUptime
+		case request.Kind == documents.LiveNodes: // a liveness probe returns the same kind of table
+			return c.Live != nil && len(c.Live.Nodes) > 0
 		}
 		return kinds[request.Kind]
 	}
 }
 
 // fileName returns the base name of the file in which the capture script saves the output of a
-// query, a status request or a liveness probe. It returns "" for other requests.
+// query, a status request, the ingress reads or a liveness probe. It returns "" for other requests.
 func (r *FailedRequest) fileName() string {
 	switch table, isTable := r.Kind.Table(); {
 	case isTable:
@@ -502,6 +505,8 @@ func (r *FailedRequest) fileName() string {
 		return documents.StatusFile
 	case r.Kind == MetadataServersRequest:
 		return documents.MetadataServersFile
+	case r.Kind == documents.IngressReads:
+		return path.Base(ingressReadsPath)
 	case r.Kind == LivenessProbe:
 		return documents.LivenessProbePrefix + r.Through.String() + ".json"
 	}
@@ -519,6 +524,8 @@ func requestForFile(name string) FailedRequest {
 		return FailedRequest{Kind: LivenessProbe, Through: id}
 	case base == documents.StatusFile:
 		return FailedRequest{Kind: StatusRequest}
+	case base == path.Base(ingressReadsPath):
+		return FailedRequest{Kind: documents.IngressReads}
 	case base == documents.MetadataServersFile:
 		return FailedRequest{Kind: MetadataServersRequest}
 	}

@@ -246,7 +246,7 @@ func (whole answers) reversalsIn(got answers) (reversals []string) {
 	for id, was := range whole.restart {
 		is := got.restart[id]
 		report(was == health.Yes && is == health.No, "without %v: yes became no", id)
-		report(was == health.No && is == health.Yes, "without %v: no became yes", id)
+		report(was != health.Yes && is == health.Yes, "without %v: %s became yes", id, was)
 	}
 	for id, was := range whole.removable {
 		is := got.removable[id]
