@@ -25,7 +25,8 @@ type Setting struct {
 	Node cluster.NodeID
 	Key  string
 	// Value is the value without possible secrets. URLs lose their user, password and query; a
-	// value that may be secret as a whole is replaced by "".
+	// value that may be secret as a whole is replaced by "". A tracing endpoint also loses its path,
+	// even before Hash is computed.
 	Value string
 	Hash  uint64 // of the full value, for comparing secrets too
 }

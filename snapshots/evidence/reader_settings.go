@@ -28,8 +28,9 @@ func detectServerConfig(file *inputFile) decoder {
 			return
 		}
 		file.addContent(contentServerConfig)
-		// a URL may contain a password
-		file.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@"))
+		// a URL may contain a password or a token
+		file.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@")) ||
+			documents.HasTracingEndpoint(string(whole))
 		r.capture.Configs = append(r.capture.Configs, config)
 	})
 }
