@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -159,6 +160,52 @@ func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 				t.Errorf("the exit code is %d, want %d", code, test.code)
 			}
 		})
+	}
+}
+
+// The messages are those of Restate 1.8.1. Each «A|B» is A in the log, and B in the capture.
+func TestCaptureScript_MasksRejectedKafkaOptionWithEverySed(t *testing.T) {
+	t.Parallel()
+	const (
+		at       = "2027-01-05T17:37:02.186993Z"
+		rejected = "Consumer task for subscription sub_1 unexpectedly returned error: Client config error: "
+		text     = rejected + `«No such configuration property: "pasword" pasword hidden "hid)den\ {"a": "hidden"}|<REDACTED>»`
+		json     = `{"timestamp":"` + at + `","level":"WARN","fields":{"message":"` + rejected +
+			`«No such configuration property: \"pasword\" pasword \"hidden\\\nhidden\\|<REDACTED>»"},"target":"k"}` + "\n"
+		compact = at + "  WARN k: " + text + "\n"
+		pretty  = "\x1b[2m" + at + "\x1b[0m \x1b[33mWARN\x1b[0m k\n  " + text + "\n"
+		next    = at + "  INFO restate: Starting\nwith a second line\n"
+	)
+	for _, sed := range []string{"sed", "busybox sed"} {
+		if _, err := exec.LookPath(strings.Fields(sed)[0]); err != nil {
+			continue
+		}
+		for name, row := range map[string]string{
+			"compact":          "banner\n" + compact + compact + next,
+			"pretty":           pretty + "«on rs:worker-4|»\n" + pretty + next,
+			"json":             json + json + `{"level":"INFO","fields":{"message":"Starting"}}` + "\n",
+			"value with lines": compact + "«hiddenINFO+hidden|»\n«  password=\"hidden\";|»\n" + next,
+			"panic afterwards": compact + "thread 'main' panicked at a.rs:1:\n",
+			"last line":        next + compact,
+			"cut in a value":   "«den hidden|»\n«hidden|»\n" + compact + next,
+		} {
+			t.Run(sed+"/"+name, func(t *testing.T) {
+				masks := regexp.MustCompile(`«([^|]*)\|([^»]*)»`)
+				log, want := masks.ReplaceAllString(row, "$1"), masks.ReplaceAllString(row, "$2")
+				if name == "cut in a value" {
+					filler := strings.Repeat("\n", 2_000_000-len(log))
+					log, want = compact+log+filler, want+filler
+				}
+				work := t.TempDir()
+				addFile(t, filepath.Join(work, "server.log"), []byte(log))
+				definitions := `sed() { command ` + sed + ` "$@"; }; within() { shift; "$@"; }; work=.`
+				_, problem, _ := callScript(t, definitions, "cd '"+work+"' && server_log server.log", "")
+				got := readFile(t, work, "capture/logs/server.log")
+				if diff := cmp.Diff(strings.TrimRight(want, "\n"), strings.TrimRight(got, "\n")); diff != "" {
+					t.Errorf("captured log mismatch (-want +got):\n%s%s", diff, problem)
+				}
+			})
+		}
 	}
 }
 
