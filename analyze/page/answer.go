@@ -79,9 +79,9 @@ func (o Options) Render(a Answer) string { return string(RenderText(a.ToPage(o))
 func (p *Page) AddOutcome(o outcome.Outcome) {
 	switch o.State {
 	case outcome.Failed:
-		p.AddLine(Red.Span("FAILED"), ": ", escape.Sanitize(o.Reason))
+		p.AddLine(Red.Span("FAILED"), ": ", escape.Sanitize(o.Reason)).IsOutcome = true
 	case outcome.NotChecked:
-		p.AddLine(Red.Span("NOT CHECKED"), ": ", escape.Sanitize(o.Reason))
+		p.AddLine(Red.Span("NOT CHECKED"), ": ", escape.Sanitize(o.Reason)).IsOutcome = true
 	}
 }
 

@@ -113,6 +113,8 @@ type Block struct {
 	// IsHeadline marks a block that states the main result of an Answer. IsNested marks a block
 	// that belongs to the preceding list item.
 	IsHeadline, IsNested bool
+	// IsOutcome marks the block of AddOutcome.
+	IsOutcome bool
 	// IsProhibition marks a block that says what the operator must not do.
 	IsProhibition    bool
 	Level            int

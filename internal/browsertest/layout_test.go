@@ -51,7 +51,7 @@ func TestHeadlines_FitTwoLinesOnDesktop(t *testing.T) {
 	report, answer := filepath.Join(t.TempDir(), "report.html"), filepath.Join(t.TempDir(), "whatif.html")
 	output(t, slices.Concat([]string{"check", "--output", report}, captures)...)
 	output(t, "whatif", capture(t, "zone-aware-1.7.12-0-healthy"), "--without", "N1,N2,N3", "--output", answer)
-	for file, want := range map[string]int{report: len(captures), answer: 1} {
+	for file, want := range map[string]int{report: len(captures) + 1, answer: 1} {
 		tab := open(t, file)
 		do(t, tab, chromedp.EmulateViewport(desktopWidth, 800))
 		headlines := do(t, tab, chromedp.Evaluate[[]struct {

@@ -1,0 +1,88 @@
+package format
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/snapshots/base/lists"
+)
+
+// This file puts the outcome of a run at the top of its page. The reader of a page sees no exit code,
+// and may never scroll to the last line, where the text report has the outcome.
+
+// outcomeHeading returns a line such as "Failed: the captures differ", or nil if o is a pass.
+func outcomeHeading(o outcome.Outcome) page.RichText {
+	p := new(page.Page)
+	p.AddOutcome(o)
+	heading, _ := takeOutcome(p.Blocks)
+	return heading
+}
+
+// takeOutcome returns the outcome that blocks state as a heading, or nil, and the other blocks.
+func takeOutcome(blocks []*page.Block) (heading page.RichText, others []*page.Block) {
+	stated, others := lists.Split(blocks, func(b *page.Block) bool { return b.IsOutcome })
+	if len(stated) > 0 {
+		heading = slices.Clone(stated[0].Body)
+		heading[0].Text = sentenceCase(heading[0].Text)
+	}
+	return heading, others
+}
+
+// withoutGreen returns a copy of text that does not look like an all-clear.
+func withoutGreen(text page.RichText) page.RichText {
+	return lists.Map(text, func(span page.Span) page.Span {
+		if span.Style == page.Green {
+			span.Style = page.Plain
+		}
+		return span
+	})
+}
+
+// setHeadline sets the top of the article, and the caveats at its end. If the text report has to add
+// the outcome to the given verdict, the outcome becomes the headline, and the verdict follows it.
+func (c *htmlCluster) setHeadline(verdict page.RichText) {
+	c.Headline, c.CaveatBlocks = takeOutcome(diagnosis.CaveatBlocks(c.Result))
+	if c.Result.Outcome.Cause == outcome.Crashed { // only a notice among the caveats says so
+		c.Headline = outcomeHeading(c.Result.Outcome)
+	}
+	c.Verdict = sentenceCase(c.Result.Verdict.Label)
+	if c.Headline == nil {
+		c.Headline = verdict
+	} else {
+		c.Verdict, c.Lead = c.Headline[0].Text, withoutGreen(verdict)
+	}
+}
+
+// answerBlocks returns the blocks of p, the page of an answer with the outcome o, with that outcome
+// at the top. Unless the run passes, a first headline that is not alarming gives way to the outcome.
+func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
+	stated, blocks := takeOutcome(p.Blocks)
+	if o.State == "" {
+		return blocks
+	}
+	first := max(slices.IndexFunc(blocks, func(b *page.Block) bool { return b.IsHeadline }), 0)
+	blocks[first].IsHeadline = true
+	switch isAlarm := isAlarming(blocks[first]); {
+	case o.State == outcome.Passed, isAlarm && stated == nil:
+		return blocks
+	case isAlarm:
+		return slices.Insert(blocks, first+1, &page.Block{Kind: page.ParagraphBlock, Body: stated})
+	}
+	for _, b := range blocks {
+		if b.IsHeadline {
+			b.IsHeadline, b.Body = false, withoutGreen(b.Body)
+		}
+	}
+	heading := &page.Block{Kind: page.ParagraphBlock, Body: outcomeHeading(o.In(p.CaptureDir)), IsHeadline: true}
+	return slices.Insert(blocks, 0, heading)
+}
+
+// isAlarming reports whether a headline is red, or is an answer in amber, such as "WAIT: ...". A
+// headline with a label, such as "Current state:", describes the cluster and is no answer.
+func isAlarming(headline *page.Block) bool {
+	return slices.ContainsFunc(headline.Body, func(span page.Span) bool {
+		return span.Style == page.Red || span.Style == page.Amber && len(headline.Label) == 0
+	})
+}
