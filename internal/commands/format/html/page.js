@@ -111,7 +111,8 @@
       const added = both.partitions.filter(p => !first.partitions.includes(p));
       const losesMetadata = both.metadata && !first.metadata;
       const losesLogs = both.logs && !both.partitions.length;
-      cell.classList.toggle("red", added.length > 0 || losesMetadata || losesLogs);
+      if (added.length || losesMetadata || losesLogs) cell.classList.add("red");
+      else if (cell.matches(".red")) return; // the node stays critical, although the selected one does the same harm
       const mayLoseMore = both.unknown && both.partitions.length + alreadyUnavailable < partitions.size;
       const isChip = !!cell.closest(".chip");
       if (added.length && isChip) {
@@ -131,20 +132,20 @@
       element.classList.toggle("selected", isSelected);
       (element.querySelector("button") ?? element).setAttribute("aria-pressed", isSelected);
       if (failures.has(id) || isDown) element.classList.toggle("down", isDown !== isSelected);
-      if (state) state.textContent = !isSelected ? initial.get(state).text : isDown ? "restarts" : "fails";
+      if (state) state.textContent = !isSelected ? initial.get(state).text : isDown ? "restarts" : [initial.get(state).text, "fails"].filter(Boolean).join(", ");
 
       cell.textContent = initial.get(cell).text;
       cell.className = initial.get(cell).className;
       if (!affectedNodes.length) return;
-      cell.classList.remove("red");
       if (firstFailure && !isSelected && failures.has(id)) {
         renderSecondFailure(cell, id, firstFailure);
-      } else if (state || isSelected || failures.has(id)) { // a chip has no separate state, so its cell keeps showing "down"
-        cell.textContent = "";
+      } else if (!cell.matches(".red") && (failures.has(id) || isDown && (state || isSelected))) { // a chip keeps showing "down"
+        cell.textContent = ""; // a harmless forecast need not hold beside the selection
       }
     }
 
-    // renderColumn updates one cell or tile of a partition or of the metadata store.
+    // renderColumn updates one cell or tile of a partition or of the metadata store. A failure only
+    // adds marks, or replaces them with "unavailable".
     function renderColumn(element, affectedNodes, impact, isRestart) {
       element.className = initial.get(element).className;
       if (!affectedNodes.length) return;
@@ -154,7 +155,6 @@
         element.classList.remove("no-redundancy", "unknown");
         element.classList.toggle("unavailable", !isRestart);
       } else if (impact.unknown && !element.matches(".unavailable")) {
-        element.classList.remove("no-redundancy");
         element.classList.add("unknown");
       }
       const hosts = partition ? [partition.leader, ...(partition.replicas ?? []), ...(partition.nodeset ?? [])] : [];
@@ -173,7 +173,7 @@
       const warned = restart ? [] : selectionWarnings();
       summary.replaceChildren(...warned,
         !isSimulating ? initial.get(summary).text : restart ? describeRestart(impact) : describeFailure(impact, warned.length > 0));
-      impactHeading.textContent = !isSimulating ? initial.get(impactHeading).text : firstFailure ? impactHeading.dataset.second : "";
+      impactHeading.textContent = firstFailure ? impactHeading.dataset.second : initial.get(impactHeading).text;
       for (const element of nodeElements) renderNode(element, affectedNodes, firstFailure);
       for (const element of columnElements) renderColumn(element, affectedNodes, impact, !!restart);
     }
