@@ -130,3 +130,25 @@ func TestMap_LeaderThatIsDownDiffersFromFollower(t *testing.T) {
 		t.Errorf("a leader and a follower that are down both have the colour %s", leader)
 	}
 }
+
+func TestMap_HasTheBanOnStarts(t *testing.T) {
+	tab := open(t, pageOf(t, examples+"unsafe-start.tar.gz"))
+	assertText(t, tab, ".map", "Do not start or restart any node", "failure or restart")
+	assertText(t, tab, `[data-node="N3"] .impact`, "^nothing more$", "")
+}
+
+func TestMap_NamesAllCriticalRegions(t *testing.T) {
+	tab := open(t, pageOf(t, testdata+"restarts/two-regions/capture.tar.gz"))
+	assertText(t, tab, ".summary", "region region1 or region2 would cause an outage", "")
+}
+
+func TestMap_SaysWhichSegmentsNeedAnAbsentNode(t *testing.T) {
+	for _, config := range []string{"--no-config", "--config=" + examples + "restate-lint.yaml"} { // which suppresses the finding
+		tab := open(t, pageFrom(t, "check", config, examples+"removed-node/after"))
+		do(t, tab, chromedp.Click(chromedp.CSS(`[data-node="N4"] button`)))
+		assertText(t, tab, ".detail", "N4 was removed, but 6 log segments .* need it: 0_0, 0_8, 1_0, ", "open nodesets")
+		if got := do(t, tab, chromedp.Evaluate[int](`document.querySelectorAll("tbody .needed").length`)); got != 4 {
+			t.Errorf("with %s, the map marks N4 in %d logs, want 4", config, got)
+		}
+	}
+}

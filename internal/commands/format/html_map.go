@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/page"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -21,6 +25,8 @@ type htmlMap struct {
 	Metadata       health.State
 	FailureDomains []htmlDomain
 	Summary        string
+	// RestartBan and Safeguards are those of the verdict.
+	RestartBan, Safeguards string
 	// Warnings say which nodes the gate for restarts does not let stop. No selection hides them.
 	Warnings []stopWarning
 	// PlanStopsNodes is set if a step stops a node, which a warning must not seem to forbid.
@@ -30,6 +36,9 @@ type htmlMap struct {
 	HasManyPartitions bool
 
 	isDamaged bool // the layout may lack nodes, logs or partitions
+	hasOutage bool
+	// absences says for each absent nodeset member why it is absent, and which segments need it.
+	absences map[cluster.NodeID]string
 }
 
 // An htmlDomain groups the nodes of one zone or region. Domain is a selector such as "zone:eu.a"
@@ -54,22 +63,38 @@ type htmlNode struct {
 	NeededBy map[cluster.LogID]bool
 }
 
-// logsByAbsentMember maps each absent nodeset member to the set of logs in which it affects
-// segments, according to the unsuppressed findings of result.
-func logsByAbsentMember(result *diagnosis.Result) map[cluster.NodeID]map[cluster.LogID]bool {
-	logs := make(map[cluster.NodeID]map[cluster.LogID]bool)
-	for f := range result.Unsuppressed {
-		if !f.IsAboutMember() {
-			continue
-		}
-		if logs[*f.Subject.Node] == nil {
-			logs[*f.Subject.Node] = make(map[cluster.LogID]bool)
-		}
-		for _, segments := range f.Affected.Ranges {
-			logs[*f.Subject.Node][segments.Log] = true
+// findAbsentMembers returns the findings about each absent nodeset member. A suppression hides a
+// finding from the list, but the map shows the cluster as it is.
+func findAbsentMembers(result *diagnosis.Result) map[cluster.NodeID][]*lint.Finding {
+	findings := make(map[cluster.NodeID][]*lint.Finding)
+	for i := range result.Findings {
+		if f := &result.Findings[i]; f.IsAboutMember() && lint.IsAbsentMemberRule(f.Rule) {
+			findings[*f.Subject.Node] = append(findings[*f.Subject.Node], f)
 		}
 	}
-	return logs
+	return findings
+}
+
+// addAbsence records which segments list node, according to the finding f about its absence.
+func (m *htmlMap) addAbsence(node *htmlNode, f *lint.Finding) {
+	const maxListedRanges = 12
+	for _, segments := range f.Affected.Ranges {
+		node.NeededBy[segments.Log] = true
+	}
+	loglets := page.Options{}.TruncateList(logletRanges(f.Affected.Untrimmed()), maxListedRanges)
+	description := wording.JoinNonEmpty(": ", f.Title, strings.Join(loglets, ", "))
+	m.absences[node.Node] = wording.JoinWithDots(m.absences[node.Node], description)
+}
+
+// logletRanges returns the segments in set as ranges of loglets, such as "0_8" and "1_0-2". It
+// returns nil for a set of logs or partitions.
+func logletRanges(set lint.Set) []string {
+	if set.Unit != lint.SegmentUnit {
+		return nil
+	}
+	return lists.Map(set.Ranges, func(r lint.Range) string {
+		return fmt.Sprint(r.Log, "_", r.First, wording.If(r.Last > r.First, fmt.Sprint("-", r.Last)))
+	})
 }
 
 // ScriptData returns the layout for page.js, with node names and addresses in their printable form,
@@ -88,6 +113,7 @@ func (m *htmlMap) ScriptData() any {
 	}
 	data := map[string]any{
 		"layout": &layout, "warnings": warnings, "hasDownNodes": len(m.Unresponsive) > 0, "isDamaged": m.isDamaged,
+		"absences": m.absences,
 	}
 	if layout.Incomplete {
 		data["notSimulated"] = newStopWarning(diagnosis.NotSimulated, "{nodes}")
@@ -112,6 +138,10 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 		HasManyPartitions: len(result.Layout.Partitions) > maxPartitionColumns,
 		Unresponsive:      result.Health.Unresponsive,
 		isDamaged:         result.Snapshot != nil && result.Snapshot.HasDamagedTopology(),
+		hasOutage:         result.Health.Service == health.Outage,
+		absences:          make(map[cluster.NodeID]string),
+		RestartBan:        result.Verdict.RestartBan,
+		Safeguards:        result.Verdict.Safeguards,
 	}
 	clusterMap.Warnings = stopWarnings(result.Layout)
 	clusterMap.PlanStopsNodes = slices.ContainsFunc(slices.Concat(result.Steps, result.LaterSteps),
@@ -123,9 +153,12 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 // addNodes fills m.FailureDomains, and returns the nodes whose failure would cause an outage.
 func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID) {
 	forecasts := forecastsBySelector(result.Layout)
-	neededBy := logsByAbsentMember(result)
+	absent := findAbsentMembers(result)
 	for _, described := range result.Layout.Nodes {
-		node := htmlNode{NodeDescription: described, NeededBy: neededBy[described.Node]}
+		node := htmlNode{NodeDescription: described, NeededBy: make(map[cluster.LogID]bool)}
+		for _, f := range absent[described.Node] {
+			m.addAbsence(&node, f)
+		}
 		node.setState(result.Health)
 		isReferenced := described.Usage != nil && described.Usage.Open+described.Usage.Sealed > 0
 		if described.Class != cluster.Registered && !isReferenced {
@@ -173,24 +206,43 @@ func (m *htmlMap) addToDomain(node htmlNode, forecasts map[string]*diagnosis.For
 // setSummary states which failures the cluster tolerates. critical is the result of addNodes.
 func (m *htmlMap) setSummary(result *diagnosis.Result, critical []cluster.NodeID) {
 	const maxListedNodes = 6
-	domain := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical })
+	domains := m.describeCriticalDomains()
 	switch {
 	case result.Layout.Failures == nil:
 		m.Summary = "The cluster is too large to simulate the failure of every node."
-	case len(critical) == 0 && domain >= 0:
-		m.Summary = "Losing the whole " + m.FailureDomains[domain].Title + " would cause an outage."
+	case len(critical) == 0 && domains != "":
 	// the headline or a warning already reports the problem
 	case len(critical) == 0 && (result.Health.FaultTolerance != health.ToleratesAnyNode || len(m.Warnings) > 0):
 	case len(critical) == 0:
 		m.Summary = "The cluster tolerates the failure of any one node."
 	case len(critical) == len(result.Layout.Nodes)-len(result.Health.Unresponsive):
-		m.Summary = "Every node that is up is a single point of failure."
+		m.Summary, domains = "Every node that is up is a single point of failure.", ""
 	case len(critical) > maxListedNodes:
 		m.Summary = fmt.Sprintf("%d nodes are single points of failure.", len(critical))
 	default:
 		m.Summary = wording.JoinAnd(critical) +
 			wording.Plural(len(critical), " is a single point of failure.", " are single points of failure.")
 	}
+	m.Summary = wording.JoinNonEmpty(" ", m.Summary, domains)
+}
+
+// describeCriticalDomains returns a sentence that names all zones whose loss would cause an outage,
+// and one that names all such regions. It returns "" if there are none.
+func (m *htmlMap) describeCriticalDomains() (sentences string) {
+	names := make(map[string][]string) // by scope
+	for i, forecast := range m.Failures {
+		scope, name, isDomain := strings.Cut(forecast.Domain, ":")
+		if _, isCritical := m.describeImpact(&htmlNode{}, &m.Failures[i]); isDomain && isCritical {
+			names[scope] = append(names[scope], name)
+		}
+	}
+	for _, scope := range []string{cluster.ZoneScope.String(), cluster.RegionScope.String()} {
+		if critical := names[scope]; len(critical) > 0 {
+			sentence := "Losing the whole " + scope + " " + wording.JoinOr(critical) + " would cause an outage."
+			sentences = wording.JoinNonEmpty(" ", sentences, sentence)
+		}
+	}
+	return sentences
 }
 
 // failureDomainOf returns the zone of a location, its region if it has no zone, or the zero value.
@@ -261,7 +313,7 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 	case len(forecast.Paused) > 0:
 		return "a pause", false
 	}
-	return "nothing", false
+	return "nothing" + wording.If(m.hasOutage, " more"), false
 }
 
 // countImpact is the short form of describeImpact, for the failure of a node. forecast may be nil.

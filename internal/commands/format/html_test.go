@@ -90,6 +90,7 @@ func TestHTML_ProhibitionsFollowFindingsAndPrecedeSteps(t *testing.T) {
 	report.Captures[0].FillLayout()
 	// The hidden text report precedes the findings, and has the prohibitions too.
 	page := regexp.MustCompile(`(?s)<pre class="plain-text".*?</pre>`).ReplaceAll(renderHTML(t, report), nil)
+	page, _, _ = bytes.Cut(page, []byte(`<section class="map`)) // which repeats them
 	parts := regexp.MustCompile(`<h2>Findings|Keep any old disk|<h2>Remediation`).FindAllString(string(page), -1)
 	if got, want := strings.Join(parts, ", "), "<h2>Findings, Keep any old disk, <h2>Remediation"; got != want {
 		t.Errorf("the page has %q, want %q", got, want)

@@ -1,6 +1,7 @@
 package cases_test
 
 import (
+	"html"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,11 +19,17 @@ var (
 )
 
 // The map warns against stopping a node exactly if whatif does not answer yes, and refuses wherever
-// whatif does. whatif takes its answer from Result.MayStop.
+// whatif does. whatif takes its answer from Result.MayStop. The map also has all that the report forbids.
 func checkMapWarnsWhereWhatIfRefuses(t *testing.T, r *checkedCapture) bool {
 	_, clusterMap, hasMap := strings.Cut(r.report(t, "html", withNotes), `<section class="map`)
 	if !hasMap {
 		return false
+	}
+	mapText := html.UnescapeString(strings.NewReplacer("<code>", "`", "</code>", "`").Replace(clusterMap))
+	for _, prohibition := range []string{r.Verdict.RestartBan, r.Verdict.Safeguards} {
+		if !strings.Contains(mapText, prohibition) {
+			t.Errorf("the map lacks the prohibition %q", prohibition)
+		}
 	}
 	shown := make(map[string]string)
 	for _, match := range mapNodePattern.FindAllStringSubmatch(clusterMap, -1) {

@@ -25,7 +25,7 @@
   // of their failure or restart. All impacts and warnings are looked up in the forecasts of the
   // report's layout. The script decides nothing.
   function initMap(map) {
-    const { layout, warnings, notSimulated, hasDownNodes, isDamaged } = JSON.parse(map.querySelector("script").textContent);
+    const { layout, warnings, notSimulated, hasDownNodes, isDamaged, absences } = JSON.parse(map.querySelector("script").textContent);
     const nodeIDs = layout.nodes.map(n => n.node);
     const partitions = new Map(layout.partitions.map(p => [String(p.partition), p]));
     const keyOf = nodes => [...nodes].sort((a, b) => nodeIDs.indexOf(a) - nodeIDs.indexOf(b)).join(" ");
@@ -205,8 +205,10 @@
       const led = layout.partitions.filter(p => p.leader === node.node).map(p => p.partition);
       const nodesets = layout.partitions.filter(p => p.nodeset?.includes(node.node)).length;
       const isKnown = field => !isDamaged && layout.partitions.length > 0 && layout.partitions.every(p => p[field]);
+      const label = node.node + (node.name ? ` (${node.name})` : "");
+      if (node.class !== "registered") return [label, absences[node.node] ?? node.class, led.length && `leads ${formatPartitions(led)}`].filter(Boolean).join(" · ");
       return [
-        node.node + (node.name ? ` (${node.name})` : ""), node.release && `Restate ${node.release}`, node.address, node.roles?.join(", "),
+        label, absences[node.node], node.release && `Restate ${node.release}`, node.address, node.roles?.join(", "),
         led.length ? `leads ${formatPartitions(led)}` : isKnown("leader") && "leads no partition",
         isKnown("nodeset") ? `in ${count(nodesets, "open nodeset")}` : nodesets && `in at least ${count(nodesets, "open nodeset")}`,
       ].filter(Boolean).join(" · ");
