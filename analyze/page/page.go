@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -323,6 +324,15 @@ func CountShown(total, limit int) int {
 		return total
 	}
 	return limit
+}
+
+// Limit returns the number of entries to print of a list that is usually cut off after the given
+// number. If o.ShowAll is set, the result exceeds the length of any list.
+func (o Options) Limit(usual int) int {
+	if o.ShowAll {
+		return math.MaxInt32
+	}
+	return usual
 }
 
 // TruncateList shortens a list to its first limit entries, followed by an entry such as

@@ -92,10 +92,8 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 	first := problem.Causes[0]
 	severity := page.SeverityStyles[problem.Severity].Span(problem.Severity.String())
 	p.addTitle(problem.Letter, severity, problem.Title, RuleTag(first))
-	if first.Suppressed != nil {
-		p.AddIndented(p.indent, "suppressed "+formatSuppression(first.Suppressed))
-	} else if part := suppressedPart(first); part != nil {
-		p.AddIndented(p.indent, "suppressed for "+part.Affected.String())
+	if suppression := DescribeSuppression(first); suppression != "" {
+		p.AddIndented(p.indent, suppression)
 	}
 	if first.ShowObserved && first.Observed != "" {
 		p.addDetail("Found:", first.Observed)
@@ -114,6 +112,17 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 	if !p.OmitsSteps && first.Suppressed == nil {
 		p.addOwnSteps(problem.Problem)
 	}
+}
+
+// DescribeSuppression says why f is suppressed or, if only a part of it is, which part. It returns ""
+// if nothing of f is suppressed.
+func DescribeSuppression(f *lint.Finding) string {
+	if f.Suppressed != nil {
+		return "suppressed " + formatSuppression(f.Suppressed)
+	} else if part := suppressedPart(f); part != nil {
+		return "suppressed for " + part.Affected.String()
+	}
+	return ""
 }
 
 // addEffects adds an "Effect:" line for each group of findings that result from the problem's root

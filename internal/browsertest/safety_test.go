@@ -152,3 +152,17 @@ func TestMap_SaysWhichSegmentsNeedAnAbsentNode(t *testing.T) {
 		}
 	}
 }
+
+func TestFindings_ShowSuppressed(t *testing.T) {
+	arguments := []string{"check", "--config", examples + "restate-lint.yaml", examples + "removed-node/after"}
+	assertText(t, open(t, pageFrom(t, arguments...)), ".findings", "1 suppressed finding", "N4")
+	tab := open(t, pageFrom(t, append(arguments, "--show-suppressed")...))
+	assertText(t, tab, ".findings", `(?s)N4 was removed.*Suppressed by configuration: .*storage team.*Loglet 0_0`, "")
+}
+
+func TestFindings_AllShowsEverythingWithoutClick(t *testing.T) {
+	tab := open(t, pageFrom(t, "check", "--all", examples+"removed-node/after"))
+	assertText(t, tab, ".findings", `(?s)(Loglet \d_\d.*){6}Evidence`, "more nodeset")
+	tab = open(t, pageFrom(t, "check", "--all", testdata+"absent-members/every-fourth-log.tar.gz"))
+	assertText(t, tab, ".findings", "log 124, segment 0", "JSON")
+}
