@@ -227,12 +227,14 @@ func (m *htmlMap) setSummary(result *diagnosis.Result, critical []cluster.NodeID
 }
 
 // describeCriticalDomains returns a sentence that names all zones whose loss would cause an outage,
-// and one that names all such regions. It returns "" if there are none.
+// and one that names all such regions. It omits a domain that has all running nodes, and returns ""
+// if none is left.
 func (m *htmlMap) describeCriticalDomains() (sentences string) {
 	names := make(map[string][]string) // by scope
 	for i, forecast := range m.Failures {
 		scope, name, isDomain := strings.Cut(forecast.Domain, ":")
-		if _, isCritical := m.describeImpact(&htmlNode{}, &m.Failures[i]); isDomain && isCritical {
+		isWholeCluster := len(forecast.Nodes) == len(m.Stops)-len(m.Unresponsive)
+		if _, isCritical := m.describeImpact(&htmlNode{}, &m.Failures[i]); isDomain && isCritical && !isWholeCluster {
 			names[scope] = append(names[scope], name)
 		}
 	}
