@@ -3,7 +3,6 @@ package page
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -330,7 +329,7 @@ func CountShown(total, limit int) int {
 // number. If o.ShowAll is set, the result exceeds the length of any list.
 func (o Options) Limit(usual int) int {
 	if o.ShowAll {
-		return math.MaxInt32
+		return 1 << 30
 	}
 	return usual
 }
