@@ -70,3 +70,40 @@ func TestMap_FailureRemovesNoMarkOfRisk(t *testing.T) {
 		})
 	}
 }
+
+// overflows is a script that opens all details of a page, and returns what is wider than its place.
+const overflows = `(() => {
+	document.querySelectorAll("details").forEach(e => { e.open = true });
+	return [document.documentElement, ...document.querySelectorAll(".table")].filter(e => e.scrollWidth > e.clientWidth)
+		.map(e => e.tagName + " is " + e.scrollWidth + " pixels wide");
+})()`
+
+func TestPage_EveryExampleFitsAPhone(t *testing.T) {
+	commands := [][]string{
+		{"check", examples + "..."}, {"check", "--all", "--fail-on=note", examples + "history/..."},
+		{"diff", "--all", examples + "removed-node/before", examples + "removed-node/after"},
+		{"diff", examples + "healthy.tar.gz", examples + "outage.tar.gz"},
+		{"timeline", "--all", examples + "incidents"}, {"timeline", examples + "history"},
+		{"timeline", examples + "server-logs.tar.gz"}, {"timeline", examples + "restore.tar.gz"},
+	}
+	for _, path := range exampleCaptures(t) {
+		commands = append(commands, []string{"check", path})
+	}
+	for _, name := range []string{"healthy.tar.gz", "unsafe-start.tar.gz", "removed-node/before", "removed-node/after"} {
+		for _, gate := range []string{
+			"whatif --survey", "whatif --without N1", "whatif --replication 3", "removable --survey", "removable N1",
+			"upgrade --to 1.8.2",
+		} {
+			commands = append(commands, append(strings.Fields(gate), examples+name))
+		}
+	}
+	for _, command := range commands {
+		t.Run(strings.ReplaceAll(strings.Join(command, " "), examples, ""), func(t *testing.T) {
+			tab := open(t, pageFrom(t, command...))
+			do(t, tab, chromedp.EmulateViewport(390, 800))
+			if wide := do(t, tab, chromedp.Evaluate[[]string](overflows)); len(wide) > 0 {
+				t.Errorf("on a screen of 390 pixels, %s", strings.Join(wide, ", and "))
+			}
+		})
+	}
+}
