@@ -166,3 +166,14 @@ func TestFindings_AllShowsEverythingWithoutClick(t *testing.T) {
 	tab = open(t, pageFrom(t, "check", "--all", testdata+"absent-members/every-fourth-log.tar.gz"))
 	assertText(t, tab, ".findings", "log 124, segment 0", "JSON")
 }
+
+func TestFindings_FilterPointsToMatchesThatCanWait(t *testing.T) {
+	tab := open(t, pageOf(t, examples+"unsafe-start.tar.gz"))
+	do(t, tab, chromedp.Click(chromedp.CSS(`.filter [data-severity="warning"]`)))
+	assertText(t, tab, ".findings", `under "Can wait"`, "")
+}
+
+func TestPage_ShowsCommandsInHeadlineAsCode(t *testing.T) {
+	tab := open(t, pageOf(t, testdata+"lost-evidence/status-timed-out.tar.gz"))
+	assertText(t, tab, "header", "restatectl status", "`")
+}

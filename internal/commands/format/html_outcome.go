@@ -71,9 +71,7 @@ func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
 		return slices.Insert(blocks, first+1, &page.Block{Kind: page.ParagraphBlock, Body: stated})
 	}
 	for _, b := range blocks {
-		if b.IsHeadline {
-			b.IsHeadline, b.Body = false, withoutGreen(b.Body)
-		}
+		b.IsHeadline, b.Body = false, withoutGreen(b.Body)
 	}
 	heading := &page.Block{Kind: page.ParagraphBlock, Body: outcomeHeading(o.In(p.CaptureDir)), IsHeadline: true}
 	return slices.Insert(blocks, 0, heading)

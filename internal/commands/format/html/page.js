@@ -307,7 +307,11 @@
         const hasSeverity = !severities.length || severities.includes(problem.dataset.severity);
         problem.hidden = !hasSeverity || !problem.querySelector("[data-keywords]:not([hidden])");
       }
-      section.querySelector(".no-match").hidden = !!section.parentNode.querySelector(".problem:not([hidden])");
+      const hasMatch = root => !!root.querySelector(".problem:not([hidden])");
+      Object.assign(section.querySelector(".no-match"), {
+        hidden: hasMatch(section),
+        textContent: hasMatch(section.parentNode) ? 'All matching findings are under "Can wait".' : "No finding matches the filter.",
+      });
     }
 
     input.addEventListener("input", applyFilter);
@@ -360,7 +364,7 @@
   queryAll(".map").forEach(initMap);
   queryAll(".findings").forEach(initFilter);
   queryAll(".copy").forEach(initCopyButton);
-  queryAll(".steps li, .steps p, .blocks > p, .problem-body > p").forEach(formatCodeSpans);
+  queryAll("h1, .lead, .title > *, .state b, .steps li, .steps p, .blocks > p, .problem-body > p, .problem-body li").forEach(formatCodeSpans);
   queryAll("code").forEach(keepWordsWhole);
   queryAll(".age").forEach(showAge);
   addEventListener("beforeprint", () => queryAll("details:not(.rule, .full)").forEach(details => { details.open = true; }));
