@@ -101,7 +101,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 var notCheckedPatterns = map[string]string{
 	"text":       `(?i)not\s+checked[:,]|CHECK INCOMPLETE:|The\s+check\s+is\s+incomplete:`,
 	"markdown":   `(?i)not (be )?checked|CHECK INCOMPLETE|The check is incomplete:`,
-	"html":       `>NOT CHECKED<|<h1><span[^>]*>(Not checked|Check incomplete)| could not be checked:<|>not checked: |The check is incomplete:`,
+	"html":       `<p><span class="red">Not checked<|<h1><span[^>]*>(Not checked|Check incomplete)|>not checked: |The check is incomplete:`,
 	"json":       `"outcome": \{\s+"state": "not-checked",\s+"cause": "[a-z-]+",\s+"reason": "[^"]`,
 	"ndjson":     `"outcome":"not-checked"`,
 	"line":       `: error: .*\[not-checked\]`,
