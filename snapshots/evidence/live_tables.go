@@ -216,7 +216,10 @@ func (l *LiveState) addSetting(row *rowCells) bool {
 	value := cmp.Or(row.Cell("value").Str, "null")
 	group := l.settingGroupFor(row.Cell("key").Str)
 	if documents.HasTracingEndpoint(group.name) {
-		value = documents.WithoutTracingPath(group.name, StripURLCredentials(value))
+		url := StripURLCredentials(value)
+		if endpoint := documents.WithoutTracingPath(group.name, url); endpoint != url {
+			value = endpoint
+		}
 	}
 	setting := Setting{rowRef: row.rowRef, Node: node.ID, Key: group.name, Hash: hashSettingValue(value)}
 	if len(group.settings) > 0 && group.settings[0].Value == value { // most nodes agree
