@@ -186,8 +186,10 @@ func TestCaptureScript_MasksRejectedKafkaOptionWithEverySed(t *testing.T) {
 			"json":             json + json + `{"level":"INFO","fields":{"message":"Starting"}}` + "\n",
 			"value with lines": compact + "«hiddenINFO+hidden|»\n«  password=\"hidden\";|»\n" + next,
 			"panic afterwards": compact + "thread 'main' panicked at a.rs:1:\n",
-			"last line":        next + compact,
-			"cut in a value":   "«den hidden|»\n«hidden|»\n" + compact + next,
+			"from Docker": `{"log":"` + rejected + `«pasword hidden\n|<REDACTED>»"}` + "\n" +
+				`{"log":"\u001b[32m INFO\u001b[0m Starting\n"}` + "\n",
+			"last line":      next + compact,
+			"cut in a value": "«den hidden|»\n«hidden|»\n" + compact + next,
 		} {
 			t.Run(sed+"/"+name, func(t *testing.T) {
 				masks := regexp.MustCompile(`«([^|]*)\|([^»]*)»`)
