@@ -8,7 +8,7 @@ import (
 )
 
 // Real servers showed these effects, which differ from what Restate's source code had suggested.
-// The Evidence section of each rule describes the run.
+// The page of each rule states the effect, with its release.
 func TestRules_StateMeasuredEffects(t *testing.T) {
 	for _, test := range []struct{ rule, name, release, effect string }{
 		{"advertised-address-unreachable", "link-local", "1.8.1", "with IPv6 not even there"},
