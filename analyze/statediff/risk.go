@@ -13,6 +13,8 @@ func (r Record) CanPutDataAtRisk() bool {
 	case lint.RuleNodesetRemovedNode, lint.RuleNodesetUnknownNode, lint.RuleLogServerDataLoss, lint.RuleLogStoreForeign,
 		lint.RuleSegmentUnderReplicated, lint.RuleLogRecordsLost, lint.RuleSnapshotAheadOfLog, lint.RuleTrimGap:
 		return true
+	case lint.RuleRoleStateMismatch: // only a member without the log-server role has segments
+		return r.Affected.Unit == lint.SegmentUnit
 	}
 	return false
 }

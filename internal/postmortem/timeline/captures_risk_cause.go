@@ -15,23 +15,24 @@ import (
 // reports the damage, or it is a finding about data that explains the damage, as an unusable
 // snapshot explains a trim gap.
 func (o *observation) isCauseOfRisk(f statediff.Record) bool {
-	if !o.showsRisk() || !o.state.IsAboutData(f.Rule) {
+	if !o.showsRisk() {
 		return false
 	}
-	return o.reportsDamage(f) || slices.ContainsFunc(o.state.Findings, func(effect statediff.Record) bool {
+	isDamageFromF := func(effect statediff.Record) bool {
 		return slices.Contains(effect.Finding.CausedBy, f.Fingerprint) && o.reportsDamage(effect)
-	})
+	}
+	return o.reportsDamage(f) || o.state.IsAboutData(f.Rule) && slices.ContainsFunc(o.state.Findings, isDamageFromF)
 }
 
 // reportsDamage reports whether the finding f of o is about damage that endangers data. If f is
-// about a node, some records must lack their copies on that node, or be suspected to. For example,
-// a lost disk that held only trimmed records endangers nothing.
+// about a node, some records must lack their copies on that node, be suspected to, or be unreadable
+// without it. For example, a lost disk that held only trimmed records endangers nothing.
 func (o *observation) reportsDamage(f statediff.Record) bool {
 	model, ok := o.Model.(healthModel)
 	if !ok || f.Subject.Node == nil || !f.CanPutDataAtRisk() {
 		return f.CanPutDataAtRisk()
 	}
-	damaged := model.NodesWith(health.UnderReplicated, health.PossiblyWiped, health.ForeignDisks)
+	damaged := model.NodesWith(health.UnderReplicated, health.PossiblyWiped, health.ForeignDisks, health.RecordsUnreadable)
 	return lists.HasSorted(damaged, *f.Subject.Node)
 }
 

@@ -360,3 +360,32 @@
   exit: [1]
   says: ['and 20 more segments', '<b>N2</b><small class="impact">unknown']
   never: ['<small class="impact">0<']
+
+# N1 and N2 were drained, and restarted without the log-server role before a trim. The replicas of the
+# new worker N5 then stayed at LSN 0, and caught up once the role was back.
+- run: check roles-dropped-after-a-drain/before.tar.gz
+  exit: [0]
+- run: check roles-dropped-after-a-drain/after.tar.gz
+  exit: [1]
+  says: ['DATA AT RISK, 1 ERROR: N1 and N2 lack the log-server role', on its original disk]
+  never: [--trim-log]
+- run: timeline roles-dropped-after-a-drain/before.tar.gz roles-dropped-after-a-drain/after.tar.gz
+  exit: [0]
+  says: ['AT RISK[^\n]* began [^\n]*N1 lacks the log-server role']
+- run: check roles-dropped-after-a-drain/new-worker.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="replica-not-ready").caused_by': [role-state-mismatch@node/N1, role-state-mismatch@node/N2]
+- run: whatif --without N2 roles-dropped-after-a-drain/new-worker.tar.gz
+  exit: [1]
+  says: [restart without this gate]
+  never: [Ask again in a minute]
+
+# N2 was gone and empty, N3 had its disk but no role, and N4 had missed the open segment. With the role
+# given to N2 first, 5 of 30 acknowledged writes were left. With the role given only to N3, all were.
+- run: check gone-member-without-role.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.action: add-log-server-role
+    captures.0.plan.0.args.nodes: [N3]
+  never: [roles of N2]

@@ -195,3 +195,9 @@
   exit: [1]
   says: ['N1 is down']
   json: {'captures.0.health.partitions.unavailable': []}
+
+# N7 was dead, and N1 and N2 were cut off, so logs 0, 2 and 4 served but could not be sealed. A new node
+# would have begun a seal, and a simulated failure of N1 does not change that.
+- run: whatif --all --without N1 dead-node-and-network-partition.tar.gz
+  exit: [1]
+  never: [add a new node]

@@ -159,3 +159,8 @@
 - run: whatif --without N1 power-cut-leaves-one-copy.tar.gz
   exit: [1, 3]
   never: ['(?m)^YES']
+
+# All nodes ran on one machine, and so on one clock. N3 and N4 were only overloaded.
+- run: check overloaded-nodes-on-one-clock.tar.gz
+  exit: [1]
+  says: [clock skew or overload, look for an overload of N3 and N4]
