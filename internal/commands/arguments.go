@@ -45,11 +45,9 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 		positional = expandWildcards(positional)
 	}
 	hasUnknownCommand := positional != nil && parser.command.Subcommands != nil
-	writesReports := findFlag(parser.command, "format") != nil && !isCompletion && !parser.wantsHelp
-	inv.flagErr = parser.errs.ErrorOrNil()
 	switch {
-	case inv.flagErr != nil && !writesReports:
-		return nil, inv.flagErr
+	case parser.errs != nil:
+		return nil, parser.errs
 	case isCompletion: // drop all other arguments, so that completion never runs the command
 		return append(parser.path, completionFlag), nil
 	case parser.wantsHelp && !hasUnknownCommand:
@@ -57,7 +55,7 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, parser.command.Name):
 		positional = []string{defaultCaptures}
 		// review reads the user's answers from standard input, so a pipe is expected there.
-		if isPipe(inv.Stdin) && parser.command.Name != "review" && inv.flagErr == nil {
+		if isPipe(inv.Stdin) && parser.command.Name != "review" {
 			inv.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 		}
 	}

@@ -123,9 +123,6 @@ func TestFlags_ListsMayBeCommaSeparatedOrRepeated(t *testing.T) {
 				t.Fatalf("reorderArgs(%s %s a,b) failed: %v", path, name, err)
 			}
 			repeated, err := inv.reorderArgs(inv.rootCommand(), append(path, name, "a", name+"=b"))
-			if err == nil {
-				err = inv.flagErr
-			}
 			_, addsUp := flag.(cli.DocGenerationSliceFlag)
 			if (err == nil) != addsUp {
 				t.Fatalf("reorderArgs(%s with %s twice) error = %v, want an error: %t", path, name, err, !addsUp)

@@ -131,12 +131,12 @@ func TestGolden_LabelsHarmInEveryCommand(t *testing.T) {
 	}
 }
 
-func TestGoldenCheck_ListsNoCaptureAfterUnknownFlag(t *testing.T) {
+func TestGoldenCheck_ListsNoCaptureAfterUsageError(t *testing.T) {
 	newRepository(t)
 	addFile(t, "out.json", []byte("{}"))
-	runCLI(t, nil, strings.Fields("golden check --bogus --format json=out.json")...)
+	runCLI(t, nil, strings.Fields("golden check --root goldens --format json=out.json")...)
 	report := readFile(t, "out.json")
-	if gjson.Get(report, "[captures,passed]").Raw != "[[],false]" || !strings.Contains(gjson.Get(report, "headline").Str, "--bogus") {
+	if gjson.Get(report, "[captures,passed]").Raw != "[[],false]" || !strings.Contains(gjson.Get(report, "headline").Str, "--root") {
 		t.Errorf("want no capture, a failure and its reason:\n%s", report)
 	}
 }

@@ -102,8 +102,7 @@ func formatNames(formats []format.Format) []string {
 }
 
 // parseOutputs returns the outputs that --format and --output request, or nil for a command without
-// --format. Two outputs with the same destination are a usage error. Along with an error, it
-// returns the requested files that exist, because they may hold an earlier result.
+// --format. Two outputs with the same destination are a usage error.
 func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 	flag, ok := findFlag(c.Command, "format").(formatFlag)
 	if !ok {
@@ -111,15 +110,15 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 	}
 	formats := flag.formats
 	requests, err := parseOutputRequests(c, formatNames(formats))
+	if err != nil {
+		return nil, err
+	}
 	var errs *multierror.Error
 	for _, request := range requests {
 		i := slices.Index(formatNames(formats), request.format)
 		if i < 0 {
 			errs = multierror.Append(errs, invalidChoiceError("unknown format", request.format, formatNames(formats)))
-			if !pathExists(request.file) {
-				continue
-			}
-			i = max(0, slices.Index(formatNames(formats), formatForFile(request.file)))
+			continue
 		}
 		file := ""
 		if request.file != "" && request.file != "-" {
@@ -134,18 +133,14 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 		}
 		outputs = append(outputs, &output{format: formats[i], path: file})
 	}
-	if err = cmp.Or(err, errs.ErrorOrNil()); err != nil {
-		outputs = lists.Filter(outputs, func(o *output) bool { return pathExists(o.path) })
-	}
-	return outputs, err
+	return outputs, errs.ErrorOrNil()
 }
 
 // An outputRequest is a format name and a file name from the command line, not yet validated.
 type outputRequest struct{ format, file string }
 
 // parseOutputRequests combines --format and --output. A format without "=FILE" is written to the
-// --output file, if any. names lists the supported formats, the default first. After an error,
-// the other requests are still returned.
+// --output file, if any. names lists the supported formats, the default first.
 func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
 	files := lists.Filter(c.StringSlice("output"), func(file string) bool { return file != "" })
 	filesWithoutFormat := files
@@ -153,10 +148,10 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 		name, file, hasOwnFile := strings.Cut(word, "=")
 		switch {
 		case hasOwnFile && file == "":
-			err = cmp.Or(err, usageErrorf("--format %s: the file name after = is missing", word))
+			return nil, usageErrorf("--format %s: the file name after = is missing", word)
 		case !hasOwnFile && len(files) > 1:
-			err = cmp.Or(err, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
-				word, files[0], files[1]))
+			return nil, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
+				word, files[0], files[1])
 		case !hasOwnFile && len(files) == 1:
 			file = files[0]
 			filesWithoutFormat = nil
@@ -169,7 +164,7 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 	if requests == nil {
 		requests = []outputRequest{{format: names[0]}}
 	}
-	return requests, err
+	return requests, nil
 }
 
 // formatForFile returns the format that the file's extension implies, or the default format.
@@ -191,7 +186,7 @@ func formatForFile(file string) string {
 // Files do not inherit the colors and width of a terminal on standard output.
 func (inv *invocation) openOutputs(options format.Options) error {
 	inv.hasOpenedOutputs = true
-	inputs := inv.protectedInputs(inv.inputs)
+	inputs := inv.protectedInputs()
 	var errs *multierror.Error
 	for _, out := range inv.outputs {
 		errs = multierror.Append(errs, out.checkOutside(inputs))
@@ -224,15 +219,14 @@ func (o *output) checkOutside(inputs []load.CaptureRef) error {
 	return cmp.Or(checkReportPaths(inputs, o.path), checkNotEvidence(o.path))
 }
 
-// protectedInputs returns the given captures, and the other files that the command has read.
-func (inv *invocation) protectedInputs(captures []load.CaptureRef) []load.CaptureRef {
-	inputs := slices.Clip(captures)
-	if path := inv.String("config"); path != "" {
-		inputs = append(inputs, load.CaptureRef{Name: path, Path: resolvePath(path)})
-	}
-	for _, failure := range inv.unusable {
-		if pathExists(failure.Path) && !isDir(failure.Path) { // a damaged file is evidence too
-			inputs = append(inputs, load.CaptureRef{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
+// protectedInputs returns inv.inputs, and the other files that the command was given or has tried to
+// read. A damaged file is evidence too.
+func (inv *invocation) protectedInputs() []load.CaptureRef {
+	inputs := slices.Clip(inv.inputs)
+	unusable := lists.Map(inv.unusable, func(failure unusableInput) string { return failure.Path })
+	for _, path := range slices.Concat(unusable, inv.Args().Slice(), []string{inv.String("config")}) {
+		if pathExists(path) && !isDir(path) {
+			inputs = append(inputs, load.CaptureRef{Name: path, Path: resolvePath(path)})
 		}
 	}
 	return inputs
