@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"restate-lint/snapshots/text"
 )
 
 // A Name is the parsed name of a capture that contains a date.
@@ -21,11 +23,18 @@ type Name struct {
 	HasZone bool
 }
 
+// The parts of a date.
+const (
+	year  = `(?:19|20)\d\d`
+	month = `(?:0[1-9]|1[0-2])`
+	day   = `(?:0[1-9]|[12]\d|3[01])`
+)
+
 // datePattern matches a date, with an optional time of day and time zone. The time may have units,
 // as in "10h16m20s", or follow the word "at". A UTC offset can follow the hour, the minute or the
 // second. An offset that directly follows the hour must contain a colon, as in "+02:00".
 var datePattern = regexp.MustCompile(
-	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
+	`(?P<year>` + year + `)(?P<afterYear>[-_./]?)(?P<month>` + month + `)(?P<afterMonth>[-_./]?)(?P<day>` + day + `)` +
 		`(?:(?:(?:[./T]|[-_, ]{0,3})(?P<hour>[01]\d|2[0-3])|[-_ ]at[-_ ](?P<hour>2[0-3]|[01]?\d))(?:` +
 		`[hH][-_]?(?P<minute>[0-5]\d)(?:[mM](?:[-_]?(?P<second>[0-5]\d)[sS]?)?)?(?:` + afterTime + `)?|` +
 		offsetWithColon + `|[-_.:]?(?P<minute>[0-5]\d)(?:` + afterTime + `|` +
@@ -46,27 +55,13 @@ const (
 // Parse splits the name of a capture into its time and its series, which identifies the recurring
 // job that took the capture (see Name.Series). A time without a zone is in UTC. If the name
 // contains several dates, as "2026-12-01/dump-20261201T120000Z" does, the last one counts. ok is
-// false if the name contains no date with the year first.
+// false if the name contains no date with the year first; see also HasYearLast.
 func Parse(name string) (parsed Name, ok bool) {
-	matches, _ := findDates(name)
+	matches := findDates(name)
 	if len(matches) == 0 {
 		return parsed, false
 	}
-	for _, bounds := range matches {
-		for group, groupName := range datePattern.SubexpNames() {
-			if groupName == "rest" && bounds[2*group] >= 0 {
-				bounds[1] = bounds[2*group]
-			}
-		}
-	}
-	field := func(group string) string {
-		for i, bounds := 0, matches[len(matches)-1]; i < len(bounds); i += 2 {
-			if bounds[i] >= 0 && datePattern.SubexpNames()[i/2] == group { // several groups can have one name
-				return name[bounds[i]:bounds[i+1]]
-			}
-		}
-		return ""
-	}
+	field := func(group string) string { return matches[len(matches)-1].field(name, group) }
 	number := func(group string) int {
 		n, _ := strconv.Atoi(strings.Replace(field(group), ":", "", 1)) // an absent field is 0
 		return n
@@ -97,6 +92,38 @@ func Parse(name string) (parsed Name, ok bool) {
 	}, true
 }
 
+// A match holds the offsets of one match of datePattern and of its groups.
+type match []int
+
+// field returns the part of name that the given group has matched, or "".
+func (m match) field(name, group string) string {
+	for i, groupName := range datePattern.SubexpNames() {
+		if m[2*i] >= 0 && groupName == group { // several groups can have one name
+			return name[m[2*i]:m[2*i+1]]
+		}
+	}
+	return ""
+}
+
+// wholeDatePattern matches a separator, and then a date that is not a part of a longer number.
+var wholeDatePattern = text.LazyRegexp(
+	`[-_./ ](` + year + `(?:` + month + day + `|[-_./]` + month + `[-_./]` + day + `)(?:\b|[T_]))`)
+
+// findDates returns the dates with the year first in name.
+func findDates(name string) (dates []match) {
+	// No match can cross a "|", so the "20" in "prod-2025-10-2026-12-30" is not taken for a day.
+	separated := wholeDatePattern().ReplaceAllString(withoutHashes(name), "|$1")
+	end := 0
+	for _, bounds := range datePattern.FindAllStringSubmatchIndex(separated, -1) {
+		date := match(bounds)
+		date[1] -= len(date.field(separated, "rest"))
+		if !isYearLast(name[end:date[0]], date.field(name, "afterYear"), date.field(name, "afterMonth")) {
+			dates, end = append(dates, date), date[1]
+		}
+	}
+	return dates
+}
+
 // longWordPattern matches a separator and a word that is long enough to be a commit hash.
 var longWordPattern = regexp.MustCompile(`[-_.][[:alnum:]]{7,}`)
 
@@ -117,17 +144,13 @@ func withoutHashes(name string) string {
 }
 
 // HasDate reports whether Parse succeeds for name.
-func HasDate(name string) bool {
-	dates, _ := findDates(name)
-	return len(dates) > 0
-}
+func HasDate(name string) bool { return len(findDates(name)) > 0 }
 
 // packedPattern matches the extensions of an archive or a compressed file in a path.
 var packedPattern = regexp.MustCompile(`(?i)(?:\.(?:tar|zip|tgz|tzst|gz|gzip|zst|zstd))+(/|$)`)
 
-// seriesOf returns Name.Series for the given name. dates holds the matches of datePattern in it, as
-// returned by FindAllStringSubmatchIndex.
-func seriesOf(name string, dates [][]int) string {
+// seriesOf returns Name.Series for the given name. dates is the result of findDates for it.
+func seriesOf(name string, dates []match) string {
 	for _, date := range slices.Backward(dates) {
 		name = name[:date[0]] + "\x00" + name[date[1]:] // no file name has this character
 	}

@@ -1,9 +1,14 @@
 package dated
 
 import (
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
+
+	"restate-lint/internal/testing/property"
 )
 
 func TestParse_ReadsTimeAndPrecision(t *testing.T) {
@@ -33,7 +38,15 @@ func TestParse_ReadsTimeAndPrecision(t *testing.T) {
 		"2026-12-30-2015":                  {"2026-12-30 20:15:00", time.Minute},
 		"restate-1.7.12-2026-12-30":        {"2026-12-30 00:00:00", 24 * time.Hour},
 		"restate-1-7-12-20261230":          {"2026-12-30 00:00:00", 24 * time.Hour},
-		"rack-01-02-2026-12-30_1015":       {"2026-12-30 10:15:00", time.Minute},
+		"rack-01-02_2026-12-30_1015":       {"2026-12-30 10:15:00", time.Minute},
+		"rack-01-02-20261230_1015":         {"2026-12-30 10:15:00", time.Minute},
+		"primary-1-2026-12-30":             {"2026-12-30 00:00:00", 24 * time.Hour},
+		"primary-1-2026_1230":              {"2026-12-30 00:00:00", 24 * time.Hour},
+		"restate-1-8-2026-12-30":           {"2026-12-30 00:00:00", 24 * time.Hour},
+		"prod-2025-10-2026-12-30":          {"2026-12-30 00:00:00", 24 * time.Hour},
+		"2026-12/30":                       {"2026-12-30 00:00:00", 24 * time.Hour},
+		"2026/12/01/2026-12-01T0730":       {"2026-12-01 07:30:00", time.Minute},
+		"20261230-201501123":               {"2026-12-30 20:15:01", time.Second},
 		"2026-12-30/30.12.2026_101504":     {"2026-12-30 00:00:00", 24 * time.Hour},
 		"2026-11-30/dump-20261201T120000Z": {"2026-12-01 12:00:00", time.Second},
 	} {
@@ -139,11 +152,14 @@ func TestSortSeries_OrdersByTimeAcrossLayoutsAndArchives(t *testing.T) {
 
 // After the year, "1015" would be a valid month and day, and "2315" would not.
 func TestParse_YearLastGivesNoTime(t *testing.T) {
-	for _, date := range []string{
-		"30.12.2026", "12-30-2026", "30_12_2026", "30/12/2026", "30 12 2026", "30122026", "1.2.2026",
-		"30-Dec-2026", "30Dec2026", "December 30, 2026",
+	unlikeDates := []string{"", "_101504", "-1015", "_10-15-04.tar.gz", "_231504"}
+	all := append([]string{"-10-15", "-10-15-04", ".10.15.04", "-10-15_04"}, unlikeDates...)
+	for date, clocks := range map[string][]string{
+		"30.12.2026": all, "30-12-2026": all, "12-30-2026": all, "30_12_2026": all, "30/12/2026": all, "30 12 2026": all,
+		"30122026": append([]string{"1015"}, all...), "30-Dec-2026": all, "30Dec2026": all,
+		"1.2.2026": unlikeDates, "1Dec2026": unlikeDates, "December 30, 2026": unlikeDates,
 	} {
-		for _, clock := range []string{"", "_101504", "-1015", "-10-15-04", ".10.15.04", "_10-15-04.tar.gz", "_231504"} {
+		for _, clock := range clocks {
 			name := "prod-" + date + clock
 			if got, ok := Parse(name); ok {
 				t.Errorf("Parse(%q) = %v, want no date", name, got.Time)
@@ -154,6 +170,47 @@ func TestParse_YearLastGivesNoTime(t *testing.T) {
 			if !HasYearLast(name) {
 				t.Errorf("HasYearLast(%q) = false, want true", name)
 			}
+		}
+	}
+}
+
+// endsInDayAndMonth reports whether the words end in a two-digit day and a month.
+func endsInDayAndMonth(words []string) bool {
+	isDay := func(word string) bool { return len(word) == 2 && "01" <= word && word <= "31" && word[1] <= '9' }
+	n := len(words)
+	return n > 1 && isDay(words[n-2]) && (isDay(words[n-1]) || words[n-1] == "may")
+}
+
+func TestParse_FindsTheDateBehindAnyNameOfACluster(t *testing.T) {
+	random := property.Rand(1)
+	pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }
+	for range property.Cases(20_000) {
+		words := []string{pick("prod", "primary", "restate", "may", "k8s")}
+		for range random.IntN(4) {
+			words = append(words, pick("eu", "summary", "may", "v2", strconv.Itoa(random.IntN(40)),
+				fmt.Sprintf("%02d", random.IntN(40)), strconv.Itoa(2015+random.IntN(15))))
+		}
+		inName, beforeDate, inDate := pick("-", "_", "."), pick("-", "_", ".", "/"), pick("-", "_", ".", "")
+		layout := "2006" + inDate + "01" + inDate + "02" + pick("", "T150405Z", "_1504", "-15-04-05")
+		date := time.Unix(1_600_000_000+random.Int64N(400_000_000), 0).UTC().Format(layout)
+		cluster := strings.Join(words, inName) + beforeDate
+		if HasDate(cluster) { // the date in the name of the cluster would not be a part of the series
+			continue
+		}
+		name := cluster + date + pick("", ".tar.gz")
+		got, ok := Parse(name)
+		isAmbiguous := endsInDayAndMonth(words) && inName == beforeDate && inDate != ""
+		if ok == isAmbiguous {
+			t.Fatalf("Parse(%q) finds a date: %t, want %t", name, ok, !isAmbiguous)
+		}
+		if HasYearLast(name) != isAmbiguous {
+			t.Fatalf("HasYearLast(%q) = %t, want %t", name, !isAmbiguous, isAmbiguous)
+		}
+		if got, want := got.Time.UTC().Format(layout), date; ok && got != want {
+			t.Fatalf("Parse(%q).Time = %s, want %s", name, got, want)
+		}
+		if want := cluster + "\x00"; ok && got.Series != want {
+			t.Fatalf("Parse(%q).Series = %q, want %q", name, got.Series, want)
 		}
 	}
 }
