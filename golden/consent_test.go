@@ -113,27 +113,6 @@ func TestConsentReasons_VanishedLogsNeedConsent(t *testing.T) {
 	}
 }
 
-// The choice among the files that may be a lost baseline depends on this count.
-func TestCountNewErrors_ComparesCaptureWithoutFile(t *testing.T) {
-	healthy, failing := reportAfter(t, testcluster.NewHistory()), reportAfter(t, testcluster.NewHistory(), "remove")
-	for name, test := range map[string]struct {
-		current, baseline *golden.Golden
-		wantErrors        bool
-	}{
-		"no baseline":                  {failing, nil, true},
-		"the baseline lacks the error": {failing, throughFile(t, healthy), true},
-		"the baseline has the error":   {failing, throughFile(t, failing), false},
-		"the capture has no error":     {healthy, nil, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			got := golden.Store{Dir: t.TempDir()}.Compare(test.current, nil).CountNewErrors(test.baseline)
-			if (got > 0) != test.wantErrors {
-				t.Errorf("CountNewErrors() = %d, want errors: %t", got, test.wantErrors)
-			}
-		})
-	}
-}
-
 // A first file is accepted with consent. After each later step, the report may be accepted if
 // nothing objects. A capture with a hidden error against the first file must then never pass.
 //

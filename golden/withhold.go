@@ -19,16 +19,18 @@ import (
 // WithholdNames removes all names, addresses and settings from c. Its state stays the same. The
 // result must not be accepted.
 func (c *Comparison) WithholdNames() {
-	c.Difference, c.Forbidden = c.WithoutNames(), c.forbiddenByID
+	c.Difference, c.Prohibition = c.WithoutNames(), c.prohibitionByID
 	c.WithholdReason()
 	c.ToleratedErrors = lists.Map(c.ToleratedErrors, func(t ToleratedError) ToleratedError {
 		t.Fingerprint, t.Title = anonymous(t.Fingerprint, t.Title)
 		return t
 	})
-	c.UncomparedErrors = lists.Map(c.UncomparedErrors, func(p *analyze.Problem) *analyze.Problem {
-		f := anonymousFinding(statediff.RecordOf(p.Causes[0]))
-		return &analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: p.Severity, Outage: p.Outage}
-	})
+}
+
+// AnonymousProblem returns p without any text of the capture, for a report that withholds names.
+func AnonymousProblem(p *analyze.Problem) *analyze.Problem {
+	f := anonymousFinding(statediff.RecordOf(p.Causes[0]))
+	return &analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: p.Severity, Outage: p.Outage}
 }
 
 // WithoutNames returns a copy of d, which may be nil, as Comparison.WithholdNames leaves it.
@@ -38,7 +40,7 @@ func (d *Difference) WithoutNames() *Difference {
 	}
 	kept := &statediff.Difference{
 		LogsVanished: d.LogsVanished, ReplacedNodes: d.ReplacedNodes, Rewind: d.Rewind, Events: []statediff.Event{},
-		NoLongerCaptured: []string{}, Prohibition: d.prohibitionByID, RestoreWarning: d.RestoreWarning, Dir: d.Dir,
+		NoLongerCaptured: []string{}, RestoreWarning: d.RestoreWarning, Dir: d.Dir,
 	}
 	if kept.OlderDocuments = d.OlderDocuments; d.IsOtherCluster() {
 		kept.IdentityWarning = "The capture is of another cluster than its golden file."
@@ -60,7 +62,6 @@ func (d *Difference) WithoutNames() *Difference {
 		kept.Findings = append(kept.Findings, c)
 	}
 	withheld := &Difference{Difference: kept, IsNewReport: d.IsNewReport, Outdated: d.Outdated, filteredOut: d.filteredOut}
-	withheld.prohibitionByID = d.prohibitionByID
 	if d.HasChanges() {
 		withheld.withheldSummary = d.Summary()
 	}

@@ -96,8 +96,8 @@ func (e *Entry) hasProblem(severity lint.Severity) bool {
 
 // Harm returns the damage to the cluster of the entry: what the verdict on the capture says, and the
 // risk of a hidden error, which only the comparison shows.
-func (e *Entry) Harm() golden.Harm {
-	harm := e.Comparison.Harm
+func (e *Entry) Harm() Harm {
+	harm := e.StatedHarm
 	if d := e.Changes(); d != nil && !harm.IsDataLost && slices.ContainsFunc(d.Findings, golden.IsHiddenError) {
 		harm.IsDataAtRisk = true
 	}
@@ -106,7 +106,7 @@ func (e *Entry) Harm() golden.Harm {
 
 // A story is all that the headline says about an entry.
 type story struct {
-	harm   golden.Harm
+	harm   Harm
 	news   int // the index in allNews
 	passes bool
 }

@@ -5,19 +5,19 @@ import (
 	"restate-lint/snapshots/base/lists"
 )
 
-// indexByCluster returns a function that selects the items that may be of a given cluster, in their
+// indexByCluster returns a function that selects the files that may be of a given cluster, in their
 // order. It leaves out only those with another fingerprint, so the caller must still compare the
 // identities. Its result must not be modified.
-func indexByCluster[T any](items []T, identityOf func(T) statediff.Identity) func(statediff.Identity) []T {
-	haveFingerprints := lists.All(items, func(item T) bool { return identityOf(item).Fingerprint != "" })
-	byKey := make(map[statediff.FingerprintKey][]T)
-	for _, item := range items {
-		key := statediff.KeyOfFingerprint(identityOf(item).Fingerprint)
-		byKey[key] = append(byKey[key], item)
+func indexByCluster(files []*storedFile) func(statediff.Identity) []*storedFile {
+	haveFingerprints := lists.All(files, func(file *storedFile) bool { return file.identity.Fingerprint != "" })
+	byKey := make(map[statediff.FingerprintKey][]*storedFile)
+	for _, file := range files {
+		key := statediff.KeyOfFingerprint(file.identity.Fingerprint)
+		byKey[key] = append(byKey[key], file)
 	}
-	return func(id statediff.Identity) []T {
+	return func(id statediff.Identity) []*storedFile {
 		if !haveFingerprints || id.Fingerprint == "" {
-			return items
+			return files
 		}
 		return byKey[statediff.KeyOfFingerprint(id.Fingerprint)]
 	}

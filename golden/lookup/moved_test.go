@@ -34,7 +34,9 @@ func TestFindRemedy_Decisions(t *testing.T) {
 		stored, captured states
 		outside          string // a capture that exists, but is not in the run
 		isRootImplied    bool
-		want             []string
+		// want has the suggested commands. If several files can be meant, it has those files and the
+		// missing file instead.
+		want []string
 	}{
 		"a capture is added beside a checked one": {stored: states{"a": "x"}, captured: states{"a": "x", "b": "x"}},
 		"the other capture is unreadable": {
@@ -43,38 +45,34 @@ func TestFindRemedy_Decisions(t *testing.T) {
 		"the other capture is now of another cluster": {
 			stored: states{"a": "x"}, captured: states{"a": "y", "b": "x"}, want: []string{"cp a b"},
 		},
-		"renamed beside a deletion": {
-			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, want: []string{"mv removed lost"},
+		"renamed":         {stored: states{"a": "x"}, captured: states{"b": "x"}, want: []string{"mv a b"}},
+		"another cluster": {stored: states{"a": "x"}, captured: states{"b": "y"}},
+		"renamed outside the repository": {
+			stored: states{"a": "x"}, captured: states{"b": "x"}, isRootImplied: true, want: []string{"cp a b"},
 		},
-		"renamed and changed beside a deletion": {
-			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e f"}, want: []string{"mv healthy lost"},
-		},
-		"changed, with the name of a deleted capture": {
-			stored: states{"a/healthy": "x", "a/b/removed": "x e"}, captured: states{"removed": "x e f"},
-			want: []string{"mv a/healthy removed"},
-		},
-		"changed, beside a deleted capture with a date": {
-			stored: states{"healthy": "x", "a/removed-2026-12-01": "x e"}, captured: states{"lost": "x e f"},
-			want: []string{"mv healthy lost"},
-		},
-		"renamed beside one that was renamed and changed": {
-			stored: states{"1": "x", "2": "x e"}, captured: states{"a": "x e", "b": "x f"}, want: []string{"mv 2 a", "mv 1 b"},
-		},
-		"outside the repository, with the error of another capture": {
-			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, isRootImplied: true,
-			want: []string{"cp healthy lost"},
-		},
-		"renamed, with the error of a capture that was packed": {
-			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed.tar.gz",
-			want: []string{"mv healthy lost"},
-		},
-		"renamed, with the error of a capture that was encrypted": {
-			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed.tar.gz.gpg",
-			want: []string{"mv healthy lost"},
-		},
-		"renamed, with the error of a capture that still exists": {
+		"renamed beside a capture that still exists": {
 			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed",
 			want: []string{"mv healthy lost"},
+		},
+		"renamed beside a deletion, with an equal report": {
+			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"},
+			want: []string{"healthy", "removed (accepts errors)", "lost"},
+		},
+		"renamed beside a deletion, with an equal last name": {
+			stored: states{"a/healthy": "x", "a/removed": "x"}, captured: states{"removed": "x"},
+			want: []string{"a/healthy", "a/removed", "removed"},
+		},
+		"renamed beside a capture that was packed": {
+			stored: states{"healthy": "x", "removed": "x e"}, captured: states{"lost": "x e"}, outside: "removed.tar.gz",
+			want: []string{"healthy", "removed (accepts errors)", "lost"},
+		},
+		"only one of two clusters has several files": {
+			stored: states{"1": "x", "2": "x", "3": "y"}, captured: states{"a": "x", "b": "y"},
+			want: []string{"mv 3 b", "1", "2", "a"},
+		},
+		"two directories of the store would fit": {
+			stored: states{"eu/prod": "x", "us/prod": "x"}, captured: states{"prod": "x"}, isRootImplied: true,
+			want: []string{"eu/prod", "us/prod", "prod"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -105,14 +103,16 @@ func TestFindRemedy_Decisions(t *testing.T) {
 			search.IsRootImplied = test.isRootImplied
 			var got []string
 			if remedy := search.FindRemedy(compared, func(_, _ string) string { return "" }); remedy != nil {
-				for line := range strings.Lines(strings.ReplaceAll(remedy.Text, golden.FileSuffix, "")) {
-					if strings.HasPrefix(line, "  ") && !strings.Contains(line, "mkdir") {
-						got = append(got, strings.TrimSpace(line))
+				isListed := false
+				for line := range strings.Lines(remedy.Text) {
+					isListed = isListed || strings.Contains(line, "has several")
+					if strings.Contains(line, golden.FileSuffix) && (isListed || strings.HasPrefix(line, "  ")) {
+						got = append(got, strings.TrimSpace(strings.ReplaceAll(line, golden.FileSuffix, "")))
 					}
 				}
 			}
 			if diff := cmp.Diff(test.want, got); diff != "" {
-				t.Errorf("suggested commands mismatch (-want +got):\n%s", diff)
+				t.Errorf("advice mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}

@@ -53,7 +53,7 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 	orphans := Orphans{store: golden.Store{Dir: s.Store.Dir}}
 	redactions, _ := s.Store.ReadRedactions() // the caller has read them in order to compare
 	for _, name := range lists.Filter(orphans.store.UnusedNames(compared), s.findsAllCapturesOf) {
-		isCandidate := remedy != nil && slices.Contains(remedy.Candidates, name)
+		isCandidate := remedy != nil && lists.HasSorted(remedy.Files, name)
 		if date, isDated := dated.Parse(name); isDated && !date.Time.After(latest[date.Series]) {
 			if !isCandidate {
 				orphans.superseded = append(orphans.superseded, name)

@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
-	"restate-lint/golden"
+	"restate-lint/golden/checkreport"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/dated"
@@ -43,13 +43,13 @@ type newProblem struct {
 	captures []string
 }
 
-// collectNewProblems collects the problems of the given comparisons that have no golden file yet.
-func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *newProblems {
+// collectNewProblems collects the problems of the given entries that have no golden file yet.
+func collectNewProblems(style page.Options, entries ...*checkreport.Entry) *newProblems {
 	problems := &newProblems{
 		style: style, byTitle: make(map[problemKey]*newProblem), bySeries: make(map[problemKey]*newProblem),
 	}
-	for _, comparison := range comparisons {
-		problems.add(comparison)
+	for _, e := range entries {
+		problems.add(e)
 	}
 	return problems
 }
@@ -57,7 +57,7 @@ func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *
 // add collects the unsuppressed errors, warnings and possible losses of data of the capture in c,
 // along with its "Meanwhile:" text, which tells the operator what not to do. If the capture already
 // has a golden file, add only increments n.captures.
-func (n *newProblems) add(c *golden.Comparison) {
+func (n *newProblems) add(c *checkreport.Entry) {
 	n.captures++
 	if c.Difference == nil || !c.IsNewReport {
 		return

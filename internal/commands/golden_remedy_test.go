@@ -52,9 +52,6 @@ var lostBaselines = map[string]lostBaseline{
 		"old a/prod; accept; rm a/prod; new a/eu; new a/us", "",
 		"cp goldens/a/prod goldens/a/eu; mv goldens/a/prod goldens/a/us",
 	},
-	"two captures of one cluster renamed": {
-		"old a/1; old a/2; accept; rm a; new a/3; new a/4", "", "mv goldens/a/1 goldens/a/3; mv goldens/a/2 goldens/a/4",
-	},
 	"folder renamed": {
 		"old captures/prod; accept captures/...; rm captures; new exports/eu/prod", "exports/...",
 		"mkdir -p goldens/exports/eu; mv goldens/captures/prod goldens/exports/eu/prod",
@@ -250,7 +247,7 @@ func assertMentions(t *testing.T, output string, phrases ...string) {
 	}
 }
 
-func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
+func TestGoldenCheck_ListSaysWhichFileAcceptsErrors(t *testing.T) {
 	const both = "old a/prod; new a/incident; accept; "
 	for name, lost := range map[string]lostBaseline{
 		"both captures exist": {steps: both + "new ../run/x7", check: "../run/x7"},
@@ -260,11 +257,8 @@ func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := lost.prepare(t, true)
-			check := strings.Fields("golden check " + lost.check)
-			output := w.runLinter(check...)
-			assertMentions(t, output, "has several:", "\ngoldens/a/prod.golden.json\n", ".golden.json (accepts errors", "is a guess")
-			w.runShell(strings.Join(remedyIn(output), " && "))
-			assertMentions(t, w.runLinter(check...), "Cluster changes", "nodeset-removed-node")
+			assertMentions(t, w.runLinter("golden", "check", lost.check),
+				"has several:", "\ngoldens/a/prod.golden.json\n", ".golden.json (accepts errors)\n", "!  cp ")
 		})
 	}
 }
@@ -273,36 +267,12 @@ func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
 func TestGoldenCheck_AdviceForAddedAndRenamedFixtures(t *testing.T) {
 	const both = "old a/prod; new a/incident; accept; "
 	for name, lost := range map[string]lostBaseline{
-		"renamed":                   {both + "rm a/incident; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
-		"renamed and named alone":   {both + "rm a/incident; new a/eu", "a/eu", "mv goldens/a/incident goldens/a/eu"},
-		"renamed beside a deletion": {both + "rm a; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
-		"two renamed": {
-			both + "rm a; new a/1; old a/2", "", "mv goldens/a/incident goldens/a/1; mv goldens/a/prod goldens/a/2",
-		},
-		"folder renamed": {
-			both + "rm a; old b/prod; new b/incident", "",
-			"mkdir -p goldens/b; mv goldens/a/incident goldens/b/incident; mv goldens/a/prod goldens/b/prod",
-		},
-		"folder renamed, and one fixture has gained the error": {
-			both + "rm a; new b/prod; new b/incident", "",
-			"mkdir -p goldens/b; mv goldens/a/incident goldens/b/incident; mv goldens/a/prod goldens/b/prod",
-		},
-		"two folders renamed, whose fixtures have one name": {
-			"new a/eu/prod; old a/us/prod; accept; rm a; new a/1/prod; old a/2/prod", "",
-			"mkdir -p goldens/a/1; mv goldens/a/eu/prod goldens/a/1/prod; " +
-				"mkdir -p goldens/a/2; mv goldens/a/us/prod goldens/a/2/prod",
-		},
+		"renamed":                 {both + "rm a/incident; new a/eu", "", "mv goldens/a/incident goldens/a/eu"},
+		"renamed and named alone": {both + "rm a/incident; new a/eu", "a/eu", "mv goldens/a/incident goldens/a/eu"},
 		"one renamed and one added": {
-			both + "rm a/incident; old a/1; new a/2", "", "mv goldens/a/incident goldens/a/2",
+			both + "rm a/incident; old a/1; new a/2", "", "cp goldens/a/incident goldens/a/1; mv goldens/a/incident goldens/a/2",
 		},
-		"added":                 {both + "new a/eu", "", ""},
-		"added and named alone": {both + "new a/eu", "a/eu", "cp goldens/a/prod goldens/a/eu"},
-		"added, and only one other fixture is checked": {
-			both + "new a/eu", "a/eu a/prod", "cp goldens/a/prod goldens/a/eu",
-		},
-		"added beside a damaged fixture": {
-			both + "write a/prod/nodes_config.json {; new a/eu", "", "cp goldens/a/prod goldens/a/eu",
-		},
+		"added": {both + "new a/eu", "", ""},
 		"another cluster has taken the old name": {
 			"old a/prod; accept; other a/prod; new a/eu", "", "cp goldens/a/prod goldens/a/eu",
 		},
@@ -316,6 +286,39 @@ func TestGoldenCheck_AdviceForAddedAndRenamedFixtures(t *testing.T) {
 			if got, want := acceptingCommand.MatchString(output), lost.remedy == ""; got != want {
 				t.Errorf("golden check suggests accepting = %t, want %t:\n%s", got, want, output)
 			}
+		})
+	}
+}
+
+func TestGolden_OnlyListsFilesIfSeveralCanBeMeant(t *testing.T) {
+	const both = "old a/prod; new a/incident; accept; "
+	for name, lost := range map[string]lostBaseline{
+		"renamed beside a deletion":                    {steps: both + "rm a; new a/eu"},
+		"two renamed":                                  {steps: both + "rm a; new a/1; old a/2"},
+		"folder renamed":                               {steps: both + "rm a; old b/prod; new b/incident"},
+		"added and named alone":                        {steps: both + "new a/eu", check: "a/eu"},
+		"added, and only one other fixture is checked": {steps: both + "new a/eu", check: "a/eu a/prod"},
+		"added beside a damaged fixture":               {steps: both + "write a/prod/nodes_config.json {; new a/eu"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := lost.prepare(t, true)
+			w.initialFiles = w.readAllFiles()
+			for _, command := range []string{"golden check ", "golden accept --prune "} {
+				assertMentions(t, w.runLinter(strings.Fields(command+lost.check)...),
+					"has several:\ngoldens/a/incident.golden.json (accepts errors)\ngoldens/a/prod.golden.json",
+					"!  cp ", "!  mv ", "!restate-lint golden", "!--prune")
+			}
+			w.assertFilesUnchanged()
+		})
+	}
+}
+
+func TestGolden_SaysWhyAmbiguousDateFormsNoSeries(t *testing.T) {
+	for _, command := range []string{"check", "accept", "review"} {
+		t.Run(command, func(t *testing.T) {
+			w := lostBaseline{steps: "old 30-12-2026-10-15; accept; old 31-12-2026-10-15"}.prepare(t, false)
+			assertMentions(t, w.runLinter("golden", command), "31-12-2026-10-15 belongs to no series", "date is ambiguous")
+			assertMentions(t, w.runLinter("golden", command, "30-12-2026-10-15"), "!ambiguous")
 		})
 	}
 }

@@ -1,8 +1,11 @@
-package golden
+package checkreport
 
 import (
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/golden"
 	"restate-lint/snapshots/base/wording"
 )
 
@@ -19,6 +22,19 @@ type Harm struct {
 	ForbidsStops  bool `json:"forbids_stops,omitempty"`
 }
 
+// harmOf returns the damage that the verdict in result states.
+func harmOf(result *diagnosis.Result) Harm {
+	status, stated := result.Health, result.RestartBans.Stated()
+	if status.Basis == health.ConfigFilesOnly { // there is no cluster
+		return Harm{}
+	}
+	return Harm{
+		HasOutage: status.Service == health.Outage, IsDataLost: status.Data == health.Lost,
+		IsDataAtRisk:  status.Data == health.AtRisk,
+		ForbidsStarts: stated.Has(health.StartUnsafe), ForbidsStops: stated.Has(health.SequencerNeeded),
+	}
+}
+
 // IsZero reports whether no damage is known.
 func (h Harm) IsZero() bool { return h == Harm{} }
 
@@ -26,8 +42,6 @@ func (h Harm) IsZero() bool { return h == Harm{} }
 // "DATA AT RISK", unless the title has them.
 func (h Harm) AppendTo(title string) string {
 	return wording.JoinNonEmpty("; ", title, wording.JoinNonEmpty(", ",
-		wording.If(h.HasOutage && !strings.Contains(title, outageLabel), outageLabel),
+		wording.If(h.HasOutage && !strings.Contains(title, golden.OutageLabel), golden.OutageLabel),
 		wording.If(h.IsDataLost, "DATA LOST"), wording.If(h.IsDataAtRisk, "DATA AT RISK")))
 }
-
-const outageLabel = "OUTAGE"
