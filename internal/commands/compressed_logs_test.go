@@ -18,7 +18,7 @@ func TestTimeline_ReportsCompressedLogThatEndsEarly(t *testing.T) {
 	// gzip cannot pack tightly enough to reach the limit. The format is recognized under any name.
 	compressor, _ := zstd.NewWriter(&packed, zstd.WithWindowSize(2<<20))
 	// a buffer cannot fail
-	_, _ = io.WriteString(compressor, strings.Repeat("2026-12-27T09:28:29.572852Z  INFO restate_node: noise\n", 300_000))
+	_, _ = io.WriteString(compressor, strings.Repeat("2026-12-27T09:28:29.572852Z  INFO restate_node: noise\n", 3_000_000))
 	_ = compressor.Close()
 	whole, err := os.ReadFile(testpath.Captures("server-logs/slow-start/n1.log.gz"))
 	if err != nil {

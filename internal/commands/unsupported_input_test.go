@@ -99,7 +99,7 @@ func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 	for name, file := range server.Files("n1/replicated-metadata-server") {
 		add(name, file.Data)
 	}
-	add("n1/replicated-metadata-server/000005.log", make([]byte, 16<<20))
+	add("n1/replicated-metadata-server/000005.log", make([]byte, 128<<20))
 	_, _ = archive.Close(), compressor.Close()
 	name := filepath.Join(t.TempDir(), "copy.tar.zst")
 	addFile(t, name, packed.Bytes())
@@ -115,12 +115,12 @@ func TestDocumentBeyondLimit_IsNotDamaged(t *testing.T) {
 		logs[id] = fmt.Sprintf(`[%d,{"chain":[[1,{"index":0,"kind":"local","params":"1"}]]}]`, id)
 	}
 	var packed bytes.Buffer
-	compressor := gzip.NewWriter(&packed)
-	_, _ = io.WriteString(compressor, `{"version":1,"logs":[`+strings.Repeat(" ", 1<<20)+`]}`) // a buffer cannot fail
+	compressor, _ := zstd.NewWriter(&packed)                                                     // gzip cannot pack tightly enough to reach the limit
+	_, _ = io.WriteString(compressor, `{"version":1,"logs":[`+strings.Repeat(" ", 128<<20)+`]}`) // a buffer cannot fail
 	_ = compressor.Close()
 	for name, content := range map[string][]byte{
-		"bifrost_config.json.gz": packed.Bytes(), // beyond the extraction limit
-		"bifrost_config.json":    []byte(`{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`),
+		"bifrost_config.json.zst": packed.Bytes(), // beyond the extraction limit
+		"bifrost_config.json":     []byte(`{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`),
 	} {
 		dir := t.TempDir()
 		addFile(t, filepath.Join(dir, "nodes_config.json"), []byte(nodes))

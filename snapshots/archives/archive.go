@@ -91,9 +91,6 @@ func (a *archive) readMember(header memberHeader, body io.Reader, kept *storage)
 	if err := a.addMember(header, node, damage); err != nil {
 		return err
 	}
-	if needsCopy && damage == nil && node.size > 0 {
-		a.budget.refill()
-	}
 	if header.isOnlyMember() || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
 		return damage
 	}

@@ -137,7 +137,8 @@ func TestFS_ReportsFlippedBits(t *testing.T) {
 func newLimitedFS(x []byte, bytes, members int64) *FS {
 	tree := newTestFS(map[string][]byte{"x": x})
 	tree.index.budget = new(extractionBudget)
-	tree.index.budget.allowance = allowance{bytesLeft: bytes, membersLeft: members, level: bytes}
+	tree.index.budget.bytesLeft.Store(bytes)
+	tree.index.budget.membersLeft.Store(members)
 	return tree
 }
 
@@ -395,7 +396,7 @@ func TestFS_ReadsSingleSegmentFrames(t *testing.T) {
 	}
 }
 
-// A series of exports has matches that reach back across several growths of the window.
+// A series of exports has matches that reach back far.
 func TestFS_ReadsSmallZstdWithAnyWindowAndPadding(t *testing.T) {
 	first := compressibleText(1000)
 	series := fileMap{"first": first, "last": first}
@@ -406,11 +407,14 @@ func TestFS_ReadsSmallZstdWithAnyWindowAndPadding(t *testing.T) {
 		plain := makeTar(t, files)
 		single, _ := zstd.NewWriter(nil, zstd.WithSingleSegment(true))
 		for name, packed := range map[string][]byte{
-			"default":     makeZstd(t, plain, zstd.WithWindowSize(usualZstdWindow)),
-			"-19":         makeZstd(t, plain, zstd.WithWindowSize(largeZstdWindow), zstd.WithSingleSegment(false)),
+			"default":     makeZstd(t, plain, zstd.WithWindowSize(2<<20)),
+			"-19":         makeZstd(t, plain, zstd.WithWindowSize(8<<20), zstd.WithSingleSegment(false)),
 			"--long":      makeZstd(t, plain, zstd.WithWindowSize(maxZstdWindow), zstd.WithSingleSegment(false)),
 			"no checksum": makeZstd(t, plain, zstd.WithEncoderCRC(false)),
 			"known size":  single.EncodeAll(plain, nil),
+			// pzstd precedes each frame with a skippable one, which holds its size.
+			"pzstd -19": slices.Concat([]byte("\x50\x2a\x4d\x18\x04\x00\x00\x00size"),
+				makeZstd(t, plain, zstd.WithWindowSize(8<<20), zstd.WithSingleSegment(false))),
 		} {
 			for _, zeros := range []int{0, 1, 2, 3, 4, 10240} {
 				tree := newTestFS(map[string][]byte{"x": slices.Concat(packed, make([]byte, zeros))})
@@ -435,9 +439,9 @@ func TestFS_RejectsBombWithHugeWindow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	packed := makeZstd(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
+	packed := makeZstd(t, make([]byte, 2*baseSizeLimit), zstd.WithWindowSize(64<<20))
 	tree := newTestFS(map[string][]byte{"x": packed})
-	if got := readAllFiles(t, tree)["x"]; int64(len(got)) > baseSizeLimit+1 {
+	if got := readAllFiles(t, tree)["x"]; int64(len(got)) > sizeLimit(int64(len(packed)))+1 {
 		t.Errorf("read %d bytes, want no more than the budget", len(got))
 	}
 	want := "x: " + errSizeLimit.Error()

@@ -15,22 +15,17 @@ import (
 // bsdtar fills up the last block that it writes to a pipe.
 
 // decompress returns a reader that decompresses a gzip or Zstandard stream and charges its output
-// to budget.
-func decompress(compression string, packed io.Reader, budget *extractionBudget) (io.ReadCloser, error) {
-	var unpacked io.ReadCloser
-	var err error
+// to budget. Its Read also reports an invalid header. It must be closed once.
+func decompress(compression string, packed io.Reader, budget *extractionBudget) io.ReadCloser {
+	newReader := newZstdReader
 	if compression == gzipCompression {
-		unpacked, err = newGzipReader(packed)
-	} else {
-		unpacked, err = newZstdReader(packed, budget)
+		newReader = newGzipReader
 	}
-	if err != nil {
-		return nil, err
-	}
+	unpacked := newReader(packed)
 	return struct {
 		io.Reader
 		io.Closer
-	}{&meteredReader{unpacked, budget}, unpacked}, nil
+	}{&meteredReader{unpacked, budget}, unpacked}
 }
 
 // A gzipReader is a gzip.Reader that returns to gzipReaders when it is closed.
@@ -44,17 +39,16 @@ type gzipReader struct {
 var gzipReaders = sync.Pool{New: func() any { return new(gzipReader) }}
 
 // newGzipReader returns a reader that decompresses gzip data. It must be closed at most once.
-func newGzipReader(packed io.Reader) (io.ReadCloser, error) {
+func newGzipReader(packed io.Reader) io.ReadCloser {
 	r := gzipReaders.Get().(*gzipReader)
 	r.input.Reset(packed)
-	r.err = nil
-	err := r.nextMember()
+	r.err = r.nextMember()
 	// Do not return gzip.ErrHeader for the first header, because describeError takes that error to
 	// mean that unexpected data follows the stream.
-	if errors.Is(err, gzip.ErrHeader) {
-		err = errors.New("the gzip header is invalid")
+	if errors.Is(r.err, gzip.ErrHeader) {
+		r.err = errors.New("the gzip header is invalid")
 	}
-	return r, err
+	return r
 }
 
 // nextMember reads the header of the next gzip member.
@@ -93,144 +87,45 @@ func (r *gzipReader) Close() error {
 }
 
 const (
-	// maxOneShotZstdSize is the compressed size in bytes below which Zstandard data is decoded in
-	// one call if possible. A streaming decoder would allocate the declared window, which may be
-	// much larger than the whole content.
-	maxOneShotZstdSize = 8 << 10
-	// maxSmallZstdSize is the compressed size in bytes from which the budget has room for any window.
-	maxSmallZstdSize = 64 << 10
-	// minOneShotZstdBuffer is the minimum size in bytes of the output buffer for decoding Zstandard
-	// data in one call. It is large enough for an empty tar archive, whose 10 KiB of zeros compress to
-	// about 20 bytes.
-	minOneShotZstdBuffer = 16 << 10
-	// usualZstdWindow is the window in bytes that the zstd tool writes at its default level.
-	usualZstdWindow = 2 << 20
-	// largeZstdWindow is the window in bytes that the zstd tool writes at its highest regular level.
-	largeZstdWindow = 8 << 20
 	// maxZstdWindow is the largest window in bytes that the zstd tool reads by default.
 	maxZstdWindow = 128 << 20
+	// maxTinyZstdSize and maxTinyZstdContent limit the bytes of a stream, and of its content, that is
+	// decoded in one call. That needs no window, which a frame may declare far larger than its content.
+	maxTinyZstdSize, maxTinyZstdContent = 8 << 10, 512 << 10
 )
 
-// oneShotDecoder returns the shared decoder for small Zstandard inputs. It is shared because a
-// decoder takes more memory than such an input.
-var oneShotDecoder = sync.OnceValue(func() *zstd.Decoder {
-	// the options are constant and valid
-	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true))
-	return decoder
-})
-
-// newZstdReader returns a reader that decompresses Zstandard data. The window that the first frame
-// declares is charged to budget, unless the data is small: see growingZstdReader.
-func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, error) {
-	head, err := io.ReadAll(io.LimitReader(packed, maxSmallZstdSize))
-	if err != nil {
-		return nil, err
-	}
-	isTiny := len(head) < maxOneShotZstdSize
-	if isTiny {
-		unpacked, err := decodeZstd(head, max(64*int64(len(head)), minOneShotZstdBuffer))
-		isTruncated := errors.Is(err, io.ErrUnexpectedEOF) && !bytes.HasSuffix(head, []byte{0})
-		if err == nil || isTruncated || errors.Is(err, zstd.ErrCRCMismatch) {
-			return unpacked, err
-		}
-	}
-	window, room := zstdWindow(head), min(max(budget.left().bytesLeft, 0), largeZstdWindow)
-	isSmallFrame := len(head) < maxSmallZstdSize && bytes.LastIndex(head, []byte(zstdMagic)) == 0
-	if isSmallFrame && largeZstdWindow < window && window <= maxZstdWindow && budget.chargeWindow(usualZstdWindow) {
-		r := &growingZstdReader{frame: head, declared: window, budget: budget}
-		return r, r.restart(usualZstdWindow / 2)
-	}
-	if window > maxZstdWindow || !budget.chargeWindow(int64(window)) {
-		if isTiny { // the content may be much smaller than the window
-			if unpacked, err := decodeZstd(head, room); !errors.Is(err, zstd.ErrDecoderSizeExceeded) {
-				return unpacked, err
-			}
-		}
-		if window <= largeZstdWindow {
-			return nil, errSizeLimit
-		}
-		return nil, zstd.ErrWindowSizeExceeded
-	}
-	// a later frame may need more
-	return streamZstd(io.MultiReader(bytes.NewReader(head), packed), max(window, uint64(room))), nil
-}
-
-// decodeZstd decodes packed in one call. It fails if the content has more than limit bytes.
-func decodeZstd(packed []byte, limit int64) (io.ReadCloser, error) {
-	unpacked, err := oneShotDecoder().DecodeAll(packed, make([]byte, 0, limit))
-	if err != nil {
-		return nil, err
-	}
-	return io.NopCloser(bytes.NewReader(unpacked)), nil
-}
-
-// zstdWindow returns the window in bytes that the frame at the start of head needs, and at least
-// usualZstdWindow.
-func zstdWindow(head []byte) uint64 {
-	var header zstd.Header
-	_ = header.Decode(head) // the decoder reports an invalid header
-	if header.SingleSegment {
-		return max(header.FrameContentSize, usualZstdWindow)
-	}
-	return max(header.WindowSize, usualZstdWindow)
-}
-
-// A growingZstdReader decodes a small frame that declares a huge window, as `zstd --long`
-// does whatever the size of the content. No match reaches back further than the output
-// so far, so it begins with a small window, and starts over with a larger one before the output
-// fills it. Each window is charged to the budget.
-type growingZstdReader struct {
-	io.ReadCloser
-	budget                   *extractionBudget
-	frame                    []byte
-	declared, window, output uint64 // bytes
-}
-
-func (r *growingZstdReader) Read(p []byte) (int, error) {
-	const maxBlockSize = 128 << 10 // the decoder is at most one block ahead
-	if r.window < r.declared && r.output+maxBlockSize >= r.window {
-		larger := min(4*r.window, maxZstdWindow)
-		if !r.budget.chargeWindow(int64(larger)) {
-			return 0, errSizeLimit
-		}
-		_ = r.Close() // cannot fail
-		if err := r.restart(larger); err != nil {
-			return 0, err
-		}
-	}
-	n, err := r.ReadCloser.Read(p)
-	r.output += uint64(n)
-	return n, err
-}
-
-// restart decodes the frame up to the current position again, as if it declared the given window.
-func (r *growingZstdReader) restart(window uint64) error {
-	var header zstd.Header
-	blocks, _ := header.DecodeAndStrip(r.frame) // zstdWindow has found a window in it
-	header.SingleSegment, header.WindowSize, r.window = false, window, window
-	start, _ := header.AppendTo(nil) // never fails
-	r.ReadCloser = streamZstd(bytes.NewReader(append(start, blocks...)), window)
-	_, err := io.CopyN(io.Discard, r.ReadCloser, int64(r.output))
-	return err
-}
-
-// A zstdReader is a streaming Zstandard decoder.
+// A zstdReader is a Zstandard decoder that returns to zstdReaders when it is closed.
 type zstdReader struct {
 	decoder *zstd.Decoder
+	tiny    []byte // the buffer for maxTinyZstdContent
 	input   zeroCounter
 	// padding follows the input, and is as long as a magic number. The decoder thus finds a wrong one
 	// after the last frame, however few zeros follow that. Any other use of it means a truncation.
 	padding bytes.Reader
+	output  io.Reader
 	err     error // that ended the stream
 }
 
-// streamZstd returns a zstdReader for frames whose window has at most maxWindow bytes.
-func streamZstd(packed io.Reader, maxWindow uint64) *zstdReader {
-	r := new(zstdReader)
+// zstdReaders holds unused *zstdReader values, which keep the memory for their windows.
+var zstdReaders = sync.Pool{New: func() any {
+	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+		zstd.WithDecoderMaxWindow(maxZstdWindow), zstd.WithDecodeAllCapLimit(true)) // the options are valid
+	return &zstdReader{decoder: decoder, tiny: make([]byte, 0, maxTinyZstdContent)}
+}}
+
+// newZstdReader returns a reader that decompresses Zstandard data. It must be closed at most once.
+func newZstdReader(packed io.Reader) io.ReadCloser {
+	r := zstdReaders.Get().(*zstdReader)
 	r.padding.Reset(make([]byte, len(zstdMagic)))
-	r.input.Reader = io.MultiReader(packed, &r.padding)
-	r.decoder, _ = zstd.NewReader(&r.input, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecoderMaxWindow(maxWindow)) // the options are valid
+	buffered := bufio.NewReaderSize(packed, maxTinyZstdSize)
+	if whole, err := buffered.Peek(maxTinyZstdSize); errors.Is(err, io.EOF) {
+		if content, err := r.decoder.DecodeAll(whole, r.tiny); err == nil {
+			r.output, r.err = bytes.NewReader(content), nil
+			return r
+		}
+	}
+	r.input = zeroCounter{Reader: io.MultiReader(buffered, &r.padding)}
+	r.output, r.err = r.decoder, r.decoder.Reset(&r.input)
 	return r
 }
 
@@ -238,7 +133,7 @@ func (r *zstdReader) Read(p []byte) (n int, _ error) {
 	if r.err != nil {
 		return 0, r.err
 	}
-	n, r.err = r.decoder.Read(p)
+	n, r.err = r.output.Read(p)
 	isPastFrames := errors.Is(r.err, zstd.ErrMagicMismatch)
 	if isPastFrames && r.input.zeros >= len(zstdMagic) && checkPadding(&r.input) == nil {
 		r.err = io.EOF
@@ -249,7 +144,9 @@ func (r *zstdReader) Read(p []byte) (n int, _ error) {
 }
 
 func (r *zstdReader) Close() error {
-	r.decoder.Close()
+	_ = r.decoder.Reset(nil) // releases the buffers of an unfinished frame
+	r.input.Reader = nil
+	zstdReaders.Put(r)
 	return nil
 }
 

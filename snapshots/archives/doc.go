@@ -19,8 +19,8 @@
 //
 // # Limits
 //
-// Archives are opened up to two levels deep. To defuse decompression bombs, a small archive may not
-// expand much more than real metadata does, and a large one to at most 1 GiB or 50 times its size,
+// Archives are opened up to two levels deep. To defuse decompression bombs, a small archive may
+// expand to 64 MiB plus 4,096 times its size, and a large one to 1 GiB or 50 times its size,
 // whichever is more. An archive may have at most 500,000 files. Exceeding a limit is a ReadError
 // that matches errors.ErrUnsupported.
 //

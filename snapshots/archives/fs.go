@@ -103,12 +103,7 @@ func (f *FS) contents(mounted *mount) *FS {
 	if f.storage == nil {
 		f.storage = new(storage)
 	}
-	// The budget limits the extracted bytes and members. A nested archive uses up that of the
-	// outermost one, which starts with a fresh copy each time it is opened.
-	budget := f.index.budget
-	if isOutermost := budget == nil; isOutermost {
-		budget = mounted.budget.clone()
-	}
+	budget := f.index.budgetFor(mounted.probedFile)
 	members := openArchive(f.index.base, mounted.name, mounted.format, budget, f.storage)
 	f.opened[mounted] = &FS{index: newIndex(members, f.index.depth+1, budget), storage: f.storage}
 	return f.opened[mounted]
@@ -199,11 +194,6 @@ func (f *FS) OpenRegular(name string) (file fs.File, size int64, err error) {
 // openThenStat is a faster text.OpenRegular for a file that is known to be no pipe or device: it
 // calls Stat on the open file instead of resolving the name twice.
 func openThenStat(fsys fs.FS, name string) (fs.File, int64, error) {
-	if disk, ok := fsys.(interface{ ReadSmall(name string) []byte }); ok {
-		if content := disk.ReadSmall(name); content != nil {
-			return NewMemFile(name, content), int64(len(content)), nil
-		}
-	}
 	file, err := fsys.Open(name)
 	if err != nil {
 		return nil, 0, err

@@ -159,13 +159,12 @@ func TestStorage_TemporaryFileIsPrivateAndHasNoName(t *testing.T) {
 }
 
 func TestStorage_TemporaryFileIsBoundedByExtractionLimit(t *testing.T) {
-	packed, kept := makeGzip(t, append([]byte(compressibleText(20)), make([]byte, 700<<10)...)), new(storage)
+	packed, kept := makeZstd(t, make([]byte, 2*baseSizeLimit)), new(storage)
 	tree := newFSWith(fstest.MapFS{"x": {Data: packed}}, kept)
-	readAllFiles(t, tree)
-	limit := newBudget(int64(len(packed))).bytesLeft
-	if limit > 512<<10 {
-		t.Errorf("the extraction limit is %d bytes, want at most 512 KiB", limit)
+	if _, err := tree.Stat("x"); err != nil {
+		t.Fatal(err)
 	}
+	limit := sizeLimit(int64(len(packed)))
 	if stored := kept.fileBytes + kept.memoryBytes; stored > limit+256<<10 {
 		t.Errorf("%d bytes were stored, want at most 256 KiB above the limit of %d", stored, limit)
 	}

@@ -42,10 +42,7 @@ func (a *archive) walkMembers(kind format, visit memberVisitor) error {
 	}
 	defer file.Close()
 	if kind.compression != "" {
-		unpacked, err := decompress(kind.compression, file, a.budget)
-		if err != nil {
-			unpacked = errReader{err}
-		}
+		unpacked := decompress(kind.compression, file, a.budget)
 		defer unpacked.Close()
 		if kind.container == tarContainer {
 			return walkTar(unpacked, a.budget, visit)
@@ -152,13 +149,7 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return err
 	}
-	reader.RegisterDecompressor(zstd.ZipMethodWinZip, func(r io.Reader) io.ReadCloser {
-		unpacked, err := newZstdReader(r, budget)
-		if err != nil {
-			return errReader{err}
-		}
-		return unpacked
-	})
+	reader.RegisterDecompressor(zstd.ZipMethodWinZip, newZstdReader)
 	if err := commonRefusal(reader.File); err != nil {
 		return err
 	}

@@ -201,7 +201,11 @@ func TestRead_SmallArchiveAllocatesLittle(t *testing.T) {
 	for name, archive := range archives {
 		t.Run(name, func(t *testing.T) {
 			_, allocated := readFromStdin(archive)
-			if limit := 4096 * max(len(archive), 1024); allocated > limit {
+			limit := 4096 * max(len(archive), 1024)
+			if strings.HasPrefix(name, "zeros") { // these really expand to megabytes, which are then read
+				limit += 8 << 20
+			}
+			if allocated > limit {
 				t.Errorf("reading %d bytes allocated %d, want at most %d", len(archive), allocated, limit)
 			}
 		})

@@ -108,7 +108,7 @@ func makeRawZip(t *testing.T, method, flags uint16) string {
 func TestFind_RefusalOfArchiveNamesOnlyItsCause(t *testing.T) {
 	const bzip2, encrypted = 12, 1
 	tar := []byte(makeArchive(t, "x.tar", fileTree{"nodes_config.json": smallNodes}))
-	huge := fileTree{"nodes_config.json": strings.Repeat(" ", 8<<20)}
+	huge := fileTree{"nodes_config.json": strings.Repeat(" ", 128<<20)}
 	for name, test := range map[string]struct{ content, want string }{
 		"password.zip":  {makeRawZip(t, zip.Deflate, encrypted), "protected by a password: extract the archive first"},
 		"bzip2.zip":     {makeRawZip(t, bzip2, 0), "the compression method is not supported: extract the archive first"},

@@ -139,7 +139,7 @@ var Inputs = []Input{
 	{"archive levels", "2 levels", "check a.zip", "a.zip", false, zipped("b.zip", zipped("c.zip", zipped("x.json", text(nodes))))},
 	{"archive names", "1,024", "check a.zip", "a.zip", false, zipped(strings.Repeat("x", 1025), text(nodes))},
 	{"Zstandard window", "128 MiB", "check a.tar.zst", "a.tar.zst", false, padded("\x28\xb5\x2f\xfd\x00\x89", 64<<10)},
-	{"small bomb", "4,096", "check a.tar.zst", "a.tar.zst", false, zstdPacked(tarred(1, 16*mib, repeat(" ", 16*mib)))},
+	{"small bomb", "4,096", "check a.tar.zst", "a.tar.zst", false, zstdPacked(tarred(1, 128*mib, repeat(" ", 128*mib)))},
 	{"gzip bomb", "1 GiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(1, 2<<30, repeat(" ", 2<<30)))},
 	{"Zstandard bomb", "1 GiB", "check a.tar.zst", "a.tar.zst", true, zstdPacked(tarred(1, 8<<30-1, repeat(" ", 8<<30-1)))},
 	{"zip bomb", "1 GiB", "check a.zip", "a.zip", true, zipped("nodes_config.json", repeat(" ", 2<<30))},
