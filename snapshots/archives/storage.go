@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync"
 
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/text"
 )
 
@@ -73,7 +74,7 @@ func (s *storage) add(source io.Reader) (content, error) {
 	limit := max(maxMemoryWithoutFile-s.memoryBytes, 0)
 	kept, err := io.ReadAll(io.MultiReader(buffer, io.LimitReader(source, limit+1-int64(buffer.Len()))))
 	if err == nil && int64(len(kept)) > limit {
-		err = noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", text.UnwrapPathError(s.fileErr)))
+		err = noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", safefile.StripPath(s.fileErr)))
 	}
 	return s.keepInMemory(kept), err
 }
@@ -133,5 +134,5 @@ func (s *storage) close() {
 var errNoRoom = text.Unsupportedf("no room to decompress the archive in the temporary directory")
 
 func noRoomError(cause error) error {
-	return fmt.Errorf("%w (%w): set TMPDIR, or extract the archive first", errNoRoom, text.UnwrapPathError(cause))
+	return fmt.Errorf("%w (%w): set TMPDIR, or extract the archive first", errNoRoom, safefile.StripPath(cause))
 }

@@ -238,8 +238,8 @@ func TestRelease_ClosesTemporaryFileAndLeavesOtherViews(t *testing.T) {
 // The limit applies to each opening: it is neither used up by earlier ones, nor lifted.
 func TestRelease_KeepsExtractionLimitAndReadErrors(t *testing.T) {
 	tree := newTestFS(map[string][]byte{
-		"fits": makeGzip(t, make([]byte, baseSizeLimit*3/4)),
-		"bomb": makeGzip(t, make([]byte, baseSizeLimit*3/2)),
+		"fits": makeZstd(t, make([]byte, baseSizeLimit*3/4)),
+		"bomb": makeZstd(t, make([]byte, baseSizeLimit*2)),
 	})
 	for i := range 3 {
 		readAllFiles(t, tree)

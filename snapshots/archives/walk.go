@@ -47,7 +47,7 @@ func (a *archive) walkMembers(kind format, visit memberVisitor) error {
 		if kind.container == tarContainer {
 			return walkTar(unpacked, a.budget, visit)
 		}
-		return visit(memberHeader{name: trimCompressionExt(path.Base(a.path)), size: -1}, unpacked)
+		return visit(memberHeader{name: TrimCompressionExt(path.Base(a.path)), size: -1}, unpacked)
 	}
 	info, err := file.Stat()
 	readerAt, ok := file.(io.ReaderAt)

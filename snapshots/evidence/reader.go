@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/pasted"
@@ -110,7 +111,7 @@ func (r *Reader) read(file *inputFile) {
 	}()
 	content, err := file.OpenRegular()
 	if err != nil {
-		r.addFileGap(file, text.UnwrapPathError(err).Error())
+		r.addFileGap(file, safefile.StripPath(err).Error())
 		return
 	}
 	defer content.Close()

@@ -11,6 +11,7 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -85,7 +86,7 @@ type finder struct {
 func (f *finder) reportError(path string, err error) {
 	pathErr, ok := errors.AsType[*PathError](err)
 	if !ok {
-		pathErr = &PathError{Err: text.UnwrapPathError(err)}
+		pathErr = &PathError{Err: safefile.StripPath(err)}
 	}
 	pathErr.Path = path
 	if message := pathErr.Error(); !f.reported[message] {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/internal/rocksdb"
@@ -166,7 +167,7 @@ func classify(fsys fs.FS, name string, named bool) classification {
 	source := text.NewSource(fsys, name)
 	_, err := source.Load(documents.SniffSize)
 	if err != nil && !errors.Is(err, text.ErrSourceTooLarge) && !named {
-		return classification{role: roleOther, err: text.UnwrapPathError(err)}
+		return classification{role: roleOther, err: safefile.StripPath(err)}
 	}
 	source, head := sniff(fsys, source)
 	class := classification{role: roleBySignature(fsys, source, head)}

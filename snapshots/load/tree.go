@@ -11,8 +11,8 @@ import (
 
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/text"
 )
 
 // Limits on directory trees that may have nothing to do with Restate, in files and directories.
@@ -84,7 +84,7 @@ func (s *search) list(dir *folder) *folder {
 		return dir
 	}
 	entries, err := fs.ReadDir(dir.fsys, dir.dir)
-	dir.err = text.UnwrapPathError(err)
+	dir.err = safefile.StripPath(err)
 	if dir.isArchive {
 		dir.damage = archiveError(dir.fsys, dir.dir)
 	}

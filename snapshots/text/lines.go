@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/base/safefile"
 )
 
 // A Line is an excerpt of the source line that contains a position.
@@ -74,7 +76,7 @@ func (s *Source) ownLines(positions []Position) ([]Line, error) {
 		ahead := scanner.Lookahead(2*lineContext + fieldContext)
 		if at.Offset-scanner.Offset() >= int64(len(ahead)) {
 			if scanner.Err() != nil {
-				return lines, fmt.Errorf("%s: %w", s.Name, UnwrapPathError(scanner.Err()))
+				return lines, fmt.Errorf("%s: %w", s.Name, safefile.StripPath(scanner.Err()))
 			}
 			break
 		}

@@ -231,12 +231,6 @@ func TestSourceLoad_TakesContentOfArchiveWithoutReading(t *testing.T) {
 	}
 }
 
-func TestUnwrapPathError_KeepsOtherErrors(t *testing.T) {
-	if err := UnwrapPathError(io.EOF); !errors.Is(err, io.EOF) {
-		t.Errorf("UnwrapPathError(EOF) = %v, want EOF", err)
-	}
-}
-
 func TestUnquoted_PositionBeyondEndHasNoLine(t *testing.T) {
 	inner := FromBytes("x", []byte(`"a"`)).Unquoted(`"a"`, 0)
 	if got := lineAt(t, inner, inner.Pos(1000, "")).Pos.Line; got != 0 {

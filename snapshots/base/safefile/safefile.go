@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -66,12 +67,13 @@ func TooLargeError(maxBytes int64) error {
 
 // A File is a file that is being written. End it with Commit or Discard.
 type File struct {
-	file    *os.File
-	written int64
-	// target is the path that Commit replaces by file. It is empty if file is written in place.
-	target string
-	// isUnlinked is true if file has no name, so that it vanishes however the process ends.
-	isUnlinked bool
+	// file is the destination if dir is nil. Otherwise it only buffers the content, which Commit copies
+	// to the file name in dir.
+	file        *os.File
+	written     int64
+	dir         *os.Root
+	name        string
+	permissions fs.FileMode
 }
 
 // Create begins to write the file name, a path that the user chose explicitly. Readers see the
@@ -90,21 +92,20 @@ func Create(name string, permissions fs.FileMode) (*File, error) {
 	case exists && before.Mode()&0o200 == 0:
 		return nil, errReadOnly
 	}
-	dir, _ := filepath.Split(name)
-	file, err := os.OpenFile(dir+temporaryName(), os.O_RDWR|os.O_CREATE|os.O_EXCL, permissions)
-	if exists && errors.Is(err, fs.ErrPermission) {
+	dir, base := filepath.Split(name)
+	f := &File{name: base, permissions: permissions}
+	f.dir, err = os.OpenRoot(cmp.Or(dir, "."))
+	if err == nil {
+		if f.file, err = f.dir.OpenFile(temporaryName(), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
+			_ = f.dir.Close()
+		}
+	}
+	if errors.Is(err, fs.ErrPermission) {
 		return createInPlace(name, permissions)
 	} else if err != nil {
 		return nil, err
 	}
-	f := &File{file: file, target: name}
-	if exists {
-		if err := file.Chmod(before.Mode().Perm()); err != nil {
-			f.Discard()
-			return nil, err
-		}
-	}
-	f.isUnlinked = os.Remove(file.Name()) == nil // Windows does not remove an open file
+	_ = os.Remove(f.file.Name()) // Windows does not remove an open file, so Discard tries again
 	return f, nil
 }
 
@@ -130,46 +131,22 @@ func (f *File) Write(text []byte) (int, error) {
 
 // Commit closes the file, and makes what was written its whole content.
 func (f *File) Commit() (err error) {
-	if f.target == "" {
-		// devices and pipes cannot be truncated
-		if info, statErr := f.file.Stat(); statErr != nil || info.Mode().IsRegular() {
-			err = f.file.Truncate(f.written)
-		}
-		return cmp.Or(err, f.file.Close())
+	if f.dir != nil {
+		defer f.Discard()
+		return replace(f.dir, f.name, f.file, f.permissions)
 	}
-	if f.isUnlinked {
-		err = f.restoreName()
+	// devices and pipes cannot be truncated
+	if info, statErr := f.file.Stat(); statErr != nil || info.Mode().IsRegular() {
+		err = f.file.Truncate(f.written)
 	}
-	err = cmp.Or(err, f.file.Close())
-	if err == nil {
-		err = os.Rename(f.file.Name(), f.target)
-	}
-	if err != nil {
-		f.Discard()
-	}
-	return err
-}
-
-// restoreName copies the unlinked file to its former name, with its mode.
-func (f *File) restoreName() error {
-	info, err := f.file.Stat()
-	if err != nil {
-		return err
-	}
-	named, err := os.OpenFile(f.file.Name(), createNew, info.Mode().Perm())
-	if err != nil {
-		return err
-	}
-	_ = named.Chmod(info.Mode().Perm()) // undoes the umask; some file systems have no modes
-	_, err = io.Copy(named, io.NewSectionReader(f.file, 0, f.written))
-	return cmp.Or(err, named.Close())
+	return cmp.Or(err, f.file.Close())
 }
 
 // Discard closes the file, and keeps its previous content unless that was overwritten in place.
 func (f *File) Discard() {
 	_ = f.file.Close() // the content is of no use
-	if f.target != "" {
-		_ = os.Remove(f.file.Name())
+	if f.dir != nil {
+		_, _ = os.Remove(f.file.Name()), f.dir.Close()
 	}
 }
 
@@ -194,6 +171,11 @@ func WritePath(name string, text []byte, permissions fs.FileMode) error {
 // that its owner cannot write, and anything that is not a regular file: the user did not choose the
 // target of a symlink.
 func Write(root *os.Root, file string, text []byte, permissions fs.FileMode) error {
+	return replace(root, file, bytes.NewReader(text), permissions)
+}
+
+// replace implements Write and File.Commit.
+func replace(root *os.Root, file string, content io.ReaderAt, permissions fs.FileMode) error {
 	before, err := root.Lstat(file)
 	exists := err == nil && before.Mode().IsRegular()
 	switch {
@@ -211,7 +193,7 @@ func Write(root *os.Root, file string, text []byte, permissions fs.FileMode) err
 		if err != nil {
 			return err
 		}
-		err = writeDurably(created, text)
+		err = writeDurably(created, io.NewSectionReader(content, 0, math.MaxInt64))
 		if err == nil && exists {
 			err = root.Chmod(temporary, before.Mode().Perm())
 		}
@@ -257,7 +239,7 @@ func WriteNew(name string, text []byte, permissions fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	if err = writeDurably(file, text); err != nil {
+	if err = writeDurably(file, bytes.NewReader(text)); err != nil {
 		_ = os.Remove(name) // the first error is the cause
 	}
 	return err
@@ -269,10 +251,10 @@ type syncedFile interface {
 	Sync() error
 }
 
-// writeDurably writes text to file, waits until it is on the disk, and closes the file. Without the
+// writeDurably writes content to file, waits until it is on the disk, and closes the file. Without the
 // wait, a crash after a rename could leave an empty file in place of the old one.
-func writeDurably(file syncedFile, text []byte) error {
-	_, err := file.Write(text)
+func writeDurably(file syncedFile, content io.Reader) error {
+	_, err := io.Copy(file, content)
 	if err == nil {
 		err = file.Sync()
 	}
@@ -280,7 +262,8 @@ func writeDurably(file syncedFile, text []byte) error {
 }
 
 // StripPath returns the cause of a file system error without the operation and path, for messages
-// that already name the file. Other errors, and nil, are returned unchanged.
+// that already name the file. That also keeps reports independent of where a capture is stored.
+// Other errors, and nil, are returned unchanged.
 func StripPath(err error) error {
 	var pathErr *fs.PathError
 	var link *os.LinkError

@@ -3,6 +3,7 @@ package safefile
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -29,7 +30,7 @@ func (f *recordingFile) Close() error {
 // Write renames the new file only if writeDurably succeeds.
 func TestWriteDurably_FailsUnlessTheFileWasSynced(t *testing.T) {
 	file := new(recordingFile)
-	if err := writeDurably(file, []byte("text")); !errors.Is(err, errSync) {
+	if err := writeDurably(file, strings.NewReader("text")); !errors.Is(err, errSync) {
 		t.Errorf("writeDurably() = %v, want %v", err, errSync)
 	}
 	if want := []string{"Write", "Sync", "Close"}; !slices.Equal(file.calls, want) {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/text"
 )
 
@@ -15,7 +16,7 @@ const maxBufferedFileBytes = 1 << 30
 // pipes. The error does not include the file name.
 func Open(fsys fs.FS, name string) (file fs.File, size int64, err error) {
 	file, size, err = text.OpenRegular(fsys, name)
-	return file, size, text.UnwrapPathError(err)
+	return file, size, safefile.StripPath(err)
 }
 
 // A RandomAccessFile is an open file that can be read at any offset.

@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"
 )
@@ -116,7 +117,7 @@ func readBlobRecord(file stores.RandomAccessFile, fileSize uint64, key []byte, h
 	}
 	record := make([]byte, prefix+handle.size)
 	if n, err := file.ReadAt(record, int64(handle.offset-prefix)); n < len(record) {
-		return nil, fmt.Errorf("cannot be read: %w", text.UnwrapPathError(err))
+		return nil, fmt.Errorf("cannot be read: %w", safefile.StripPath(err))
 	}
 	sum := binary.LittleEndian.Uint32(record[blobRecordHeaderSize-4:])
 	if maskCRC(crc32.Checksum(record[blobRecordHeaderSize:], crc32cTable())) != sum {
