@@ -15,6 +15,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/safefile"
 )
 
 var withCRLF = strings.NewReplacer("\n", "\r\n").Replace
@@ -73,6 +74,7 @@ func textInputs(t *testing.T) map[string]textInput {
 		"full capture":            {folder(outage), "check", "OUTAGE"},
 		"status beside an export": {with(export(), "in/status.txt", readFile(t, outage, "restatectl/status.txt")), "check", "N2 and N3"},
 		"status dump":             {map[string]string{"in/dump.json": string(dump)}, "check", "3 nodes"},
+		"output of etcdctl":       {only("etcd.json", testpath.Captures("external-stores/etcd-mirrored/mirror.json")), "check", "nodes"},
 		"pasted text":             {folder(examples + "/pasted"), "check", "N[0-9]"},
 		"server logs":             {folder(testcapture.Extract(t, examples+"/server-logs.tar.gz")), "timeline", "n2 and n3 crashed"},
 		"one server log":          {only("n1.log", testpath.Captures("server-logs/secrets/token.log")), "timeline", ":8"},
@@ -114,11 +116,81 @@ func TestSavedText_GivesTheCleanReport(t *testing.T) {
 				t.Fatalf("the clean reports lack %q:\n%s", test.says, want)
 			}
 			for form, save := range savedForms {
+				if name == "server configuration" && safefile.IsUTF16([]byte(save(""))) {
+					continue // see TestSavedText_ServerConfigurationInUTF16Fails
+				}
 				if diff := cmp.Diff(want, run(save)); diff != "" {
 					t.Errorf("%s: the reports differ (-clean +saved):\n%s", form, diff)
 				}
 			}
 		})
+	}
+}
+
+// Restate reads only UTF-8, so such a file fails as one with a syntax error does.
+func TestSavedText_ServerConfigurationInUTF16Fails(t *testing.T) {
+	const compose = "services:\n  n1:\n    image: restatedev/restate:1.8.1\n    hostname: n1\n" +
+		"    volumes: [./conf/n1.conf:/restate.toml]\n    command: [--config-file, /restate.toml]\n"
+	examples := testpath.Module("snapshots/examples/removed-node")
+	files := filesBelow(t, examples, "")
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		t.Run(order.String(), func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for name, content := range files {
+				addFile(t, name, []byte(content))
+			}
+			config := "node-name = \"n1\"\nroles = [\"worker\"]\n"
+			for _, name := range []string{"before/restate.toml", "after/n1.toml", "deploy/conf/n1.conf", "alone/restate.toml"} {
+				addFile(t, name, []byte(encodeUTF16(config, order)))
+			}
+			addFile(t, "deploy/compose.yaml", []byte(compose))
+			addFile(t, "invalid.toml", []byte(encodeUTF16(config+"x = \n", order)))
+			for line, code := range map[string]int{
+				"check before": 1, "check deploy": 1, "check deploy/compose.yaml": 1, "upgrade --to 1.8 --assume-healthy --all before": 1,
+				"check alone": 3, "check before/restate.toml": 3, "check invalid.toml": 3,
+			} {
+				expectRun(t, strings.Fields(line), code, `UTF-16`)
+			}
+			expectRun(t, []string{"check", "after"}, 1, `UTF-16`, "nodeset-removed-node")
+			expectRun(t, strings.Fields("whatif --without N1 --assume-healthy before"), 1, "setting-unusable")
+			for _, input := range []string{"before", "deploy/compose.yaml"} {
+				expectRun(t, []string{"redact", "-o", "shared.tar", input}, 0)
+				expectRun(t, []string{"check", "shared.tar"}, 1, "setting-unusable")
+			}
+		})
+	}
+}
+
+// Each form is tried as an argument, alone in a folder that a search visits, and beside an export.
+func TestSavedText_OutputOfEtcdctlIsNeverReadInPartOrSkipped(t *testing.T) {
+	reply := readFile(t, testpath.Captures("external-stores/etcd-mirrored/mirror.json"))
+	export := filesBelow(t, testpath.Module("snapshots/examples/removed-node/before"), "")
+	for form, content := range map[string]string{
+		"two replies":           reply + reply,
+		"before a notice":       reply + "pod \"client\" deleted\n",
+		"after a notice":        "Defaulted container \"etcd\"\n" + reply,
+		"after a warning":       `{"level":"warn","msg":"retrying of unary invoker failed"}` + "\n" + reply,
+		"after an empty reply":  `{"header":{"cluster_id":1,"revision":3}}` + "\n" + reply,
+		"after a document":      export["nodes_config.json"] + reply,
+		"in a JSON string":      fmt.Sprintf(`{"output": %q}`, reply),
+		"UTF-16 without a mark": encodeUTF16(reply, binary.LittleEndian)[2:],
+		"without -w json":       "bifrost_config\n\x02\xdb\x06\x00\x00version\x00\n",
+		"with -w fields":        "\"Key\" : \"bifrost_config\"\n\"ModRevision\" : 55\n",
+	} {
+		for _, name := range []string{"etcd.json", "etcd.txt"} {
+			t.Run(form+"/"+name, func(t *testing.T) {
+				t.Chdir(t.TempDir())
+				for file, document := range export {
+					addFile(t, "fleet/staging/"+file, []byte(document))
+					addFile(t, "export/"+file, []byte(document))
+				}
+				addFile(t, "fleet/prod/"+name, []byte(content))
+				addFile(t, "export/"+name, []byte(content))
+				for _, argument := range []string{"fleet/prod/" + name, "fleet/...", "export"} {
+					expectRun(t, []string{"check", "--all", argument}, 3, `output\s+of\s+etcdctl`)
+				}
+			})
+		}
 	}
 }
 

@@ -20,8 +20,8 @@ func ParseTypedNode(word string) (id GenerationalNodeID, ok bool) {
 // names has the names under which each node is known. The word is either one of these names, or an
 // id for ParseTypedNode, which need not be in names.
 //
-// An id wins over a name, unless it is in lower case. Nodes are often named n1, n2 and n3, whatever
-// their ids are. In such a cluster, "n3" is only ever a name.
+// A name wins over an id, unless that has the capital N with which reports print it. Nodes are often
+// named n1, n2 and n3, whatever their ids are. In such a cluster, "n3" is only ever a name.
 func SelectTypedNode(word string, names map[NodeID][]string) (ids []NodeID) {
 	isLowerCaseID := func(name string) bool {
 		_, isID := ParseTypedNode(name)
@@ -34,7 +34,7 @@ func SelectTypedNode(word string, names map[NodeID][]string) (ids []NodeID) {
 		}
 		isID = isID && !(isLowerCaseID(word) && slices.ContainsFunc(known, isLowerCaseID))
 	}
-	if isID {
+	if isID && (len(ids) == 0 || word[0] == 'N') {
 		return []NodeID{id.ID}
 	}
 	slices.Sort(ids)

@@ -15,7 +15,8 @@ func TestSelectTypedNode_Decisions(t *testing.T) {
 	}{
 		{"an id", "N3", pods, []NodeID{3}},
 		{"an id in lower case", "n3", pods, []NodeID{3}},
-		{"a number that is also a name", "3", pods, []NodeID{3}},
+		{"a number that is also a name", "3", pods, []NodeID{2}},
+		{"a number that is not a name", "2", pods, []NodeID{2}},
 		{"an id with a generation", "N3:2", pods, []NodeID{3}},
 		{"an id that is not registered", "N9", pods, []NodeID{9}},
 		{"a name", "restate-0", pods, []NodeID{1}},

@@ -27,17 +27,31 @@ func detectServerConfig(file *inputFile) decoder {
 			r.addUnparsedSettings(file, serverconfig.ErrTemplate)
 			return
 		}
-		file.addContent(contentServerConfig)
 		// a URL may contain a password or a token
 		file.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@")) ||
 			documents.HasTracingEndpoint(string(whole))
-		r.capture.Configs = append(r.capture.Configs, config)
+		r.addServerConfig(file, config)
 	})
 }
 
+// addServerConfig adds config, which was read from a TOML file, to the capture. A file that Restate
+// cannot parse is a fault of its node, unless the user passed it as an argument.
+func (r *Reader) addServerConfig(file *inputFile, config *serverconfig.Server) {
+	if file.IsUTF16() {
+		config = serverconfig.InUTF16(config)
+	}
+	file.hasUnparsedSettings = config.SyntaxError != nil
+	if file.hasUnparsedSettings && file.named {
+		r.addUnparsedSettings(file, config.SyntaxError)
+		return
+	}
+	file.addContent(contentServerConfig)
+	r.capture.Configs = append(r.capture.Configs, config)
+}
+
 // detectInvalidServerConfig detects a server configuration that is a template, is too large, or is
-// not valid TOML. The last is a fault of its node, unless the user passed the file as an argument.
-// A file that only resembles a configuration, such as a note or a backup, is listed as not read.
+// not valid TOML. A file that only resembles a configuration, such as a note or a backup, is listed
+// as not read.
 func detectInvalidServerConfig(file *inputFile) decoder {
 	name := string(file.Name)
 	if !file.mayBeText() && !file.startsWithMarkup() || documents.IsMarkup(name) || documents.IsSourceCode(name) ||
@@ -53,12 +67,10 @@ func detectInvalidServerConfig(file *inputFile) decoder {
 		switch {
 		case !isMeant && !errors.Is(err, serverconfig.ErrTemplate):
 			r.addUnparsedSettings(file, errResemblesConfig)
-		case config == nil || file.named:
+		case config == nil:
 			r.addUnparsedSettings(file, err)
 		default:
-			file.hasUnparsedSettings = true
-			file.addContent(contentServerConfig)
-			r.capture.Configs = append(r.capture.Configs, config)
+			r.addServerConfig(file, config)
 		}
 	}
 }

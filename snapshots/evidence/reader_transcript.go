@@ -43,6 +43,8 @@ type transcript struct {
 	// hasNestedDocument is set if a metadata document is nested inside other JSON. Such a document is
 	// not read.
 	hasNestedDocument bool
+	// hasEtcdOutput is the result of hasEtcdOutput for the text. Such output is not read either.
+	hasEtcdOutput bool
 
 	wrappedTexts int
 }
@@ -61,10 +63,10 @@ type pastedValue struct {
 
 // hasEvidence reports whether the search of the text found output of restatectl: a table, a warning
 // or a JSON value that is not empty. It is also true if the text is a corrupted archive, which may
-// have been a capture.
+// have been a capture, or has output of etcdctl.
 func (t *transcript) hasEvidence() bool {
 	hasContent := func(value pastedValue) bool { return !value.isEmpty }
-	return t.isAlteredArchive || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
+	return t.isAlteredArchive || t.hasEtcdOutput || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
 // mayBeTranscript reports whether f may be a saved terminal session, so that the restatectl output
@@ -98,6 +100,7 @@ func searchText(file *inputFile, from int64) *transcript {
 	found.addTables(file.Source, content, start)
 	if file.mayBeTranscript() {
 		found.addValues(file.Source, content, start, 0)
+		found.hasEtcdOutput = hasEtcdOutput(content[start:])
 	}
 	// Build files and templates quote JSON with keys such as "version" and "nodes" too.
 	isDeclaredText := file.expected || path.Ext(string(file.Name)) == ".txt"
@@ -105,6 +108,20 @@ func searchText(file *inputFile, from int64) *transcript {
 		found.values = nil
 	}
 	return found
+}
+
+// hasEtcdOutput reports whether content has keys as `etcdctl get` prints them: as JSON, as fields, or
+// plainly with their binary values. A file that has just one reply in JSON is read as a store, and
+// never gets here.
+func hasEtcdOutput(content []byte) bool {
+	plain := content
+	if bytes.IndexByte(content, 0) >= 0 { // as in UTF-16 without a mark
+		plain = bytes.ReplaceAll(content, []byte{0}, nil)
+	}
+	has := func(token string) bool { return bytes.Contains(plain, []byte(token)) }
+	// The closing quotes are left out, because they are escaped in a JSON string.
+	isJSON := has(`"kvs`) && (has(`"raft_term`) || has(`"mod_revision`))
+	return isJSON || has(`"ModRevision" : `) || bytes.Contains(content, []byte("_config\n\x02"))
 }
 
 // isSavedOutput reports whether content looks like a saved terminal session or export: it contains
@@ -251,6 +268,11 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 	if found.hasNestedDocument && file.malformedExport == nil {
 		const reason = "has a document inside other JSON: export each document to a file of its own"
 		file.malformedExport = new(file.describeGap(reason).WithHint())
+	}
+	if found.hasEtcdOutput {
+		file.hasEtcdOutput, file.hasGap = true, true
+		r.addLostOutput(file.Name, "has output of etcdctl among other text, or in another format: "+
+			"save only the output of `etcdctl get --prefix \"\" -w json`, in UTF-8")
 	}
 	if found.isAlteredArchive {
 		r.metadata.AddGap(file.newGap(archives.ErrAltered.Error()).WithHint())

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -41,6 +42,13 @@ func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 		return nil, 0, err
 	}
 	result := extraction{isAdded: make(map[string]bool), remaining: maxExtractedSize}
+	for _, config := range slices.Concat(parsed.Configs, parsed.InvalidConfigs) {
+		if file := config.Source; config.SyntaxError == serverconfig.ErrUTF16 && config.Container == nil {
+			// Restate cannot parse the original, so it must not be able to parse the decoded copy either.
+			content := slices.Concat(file.Head(file.Size), []byte("\nwas UTF-16\n"))
+			result.add(string(file.Name), text.FromBytes("", content))
+		}
+	}
 	for _, source := range original.texts {
 		if !parsed.Repository.IsElsewhere(source) {
 			result.add(string(source.Name), source)

@@ -33,7 +33,7 @@ func (f *finder) collectIfLoose(loc location, c classification) bool {
 	looseRoles := []fileRole{roleDocument, roleOutput, roleNodeList, roleListing, roleRepository}
 	hasLooseRole := slices.Contains(looseRoles, c.role)
 	isUnfetchedDocument := c.role == roleLFSPointer && hasDocumentName(loc.dir)
-	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue
+	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue || isNotice(loc.fsys, loc.dir)
 	isSame := func(file looseFile) bool { return file.loc.absPath == loc.absPath }
 	isRepeated := slices.ContainsFunc(f.looseFiles, isSame)
 	if isLoose && !isRepeated {

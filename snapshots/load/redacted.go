@@ -2,6 +2,7 @@ package load
 
 import (
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 
@@ -37,9 +38,9 @@ func (c CaptureRef) RedactionNotice(producer string, namedFiles []string) File {
 	return File{RedactionNoticeFile, []byte(content)}
 }
 
-// readNotice returns the selection in the notice at the given path. ok is false for any other text.
-func readNotice(fsys fs.FS, path string) (selected selection, ok bool) {
-	_, rest, ok := strings.Cut(string(text.NewSource(fsys, path).Head(maxNoticeSize)), noticeSentence)
+// readNotice returns the selection in the named notice. ok is false for any other text.
+func readNotice(fsys fs.FS, name string) (selected selection, ok bool) {
+	_, rest, ok := strings.Cut(string(text.NewSource(fsys, name).Head(maxNoticeSize)), noticeSentence)
 	selected = selection{isLoose: strings.Contains(rest, looseLine), named: make(map[string]bool)}
 	for line := range strings.Lines(rest) {
 		if name, isNamed := strings.CutPrefix(line, namedFileLabel); isNamed {
@@ -49,12 +50,18 @@ func readNotice(fsys fs.FS, path string) (selected selection, ok bool) {
 	return selected, ok
 }
 
+// isNotice reports whether the named file of fsys is the notice of a redacted copy.
+func isNotice(fsys fs.FS, name string) bool {
+	if path.Base(name) != RedactionNoticeFile {
+		return false
+	}
+	_, ok := readNotice(fsys, name)
+	return ok
+}
+
 // isRedactedCopy reports whether dir has a notice.
 func (s *search) isRedactedCopy(dir *folder) bool {
-	return slices.ContainsFunc(s.filesNamed(dir, RedactionNoticeFile), func(f *file) bool {
-		_, ok := readNotice(s.root.fsys, f.path)
-		return ok
-	})
+	return slices.ContainsFunc(s.list(dir).files, func(f *file) bool { return isNotice(s.root.fsys, f.path) })
 }
 
 // selection returns how the files of c were chosen or, for a redacted copy, those of its original.

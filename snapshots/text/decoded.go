@@ -1,6 +1,7 @@
 package text
 
 import (
+	"bufio"
 	"io"
 	"io/fs"
 	"sync"
@@ -27,11 +28,18 @@ func isPlain(file fs.File) bool {
 	return !safefile.NeedsDecoding(start[:n])
 }
 
+// IsUTF16 reports whether s is read from a file in UTF-16, which some programs do not accept. One of
+// OpenRegular, Load and Head must have been called.
+func (s *Source) IsUTF16() bool { return s.isUTF16 }
+
 // startDecoding makes s read its file as decoded text from now on, and sets Size to the size of that
 // text. It consumes and closes file.
 func (s *Source) startDecoding(file fs.File) (err error) {
 	defer file.Close()
-	if s.Size, err = io.Copy(io.Discard, decodeFile(file)); err != nil {
+	raw := bufio.NewReader(file)
+	mark, _ := raw.Peek(2) // an error recurs when the file is read
+	s.isUTF16 = safefile.IsUTF16(mark)
+	if s.Size, err = io.Copy(io.Discard, safefile.TextReader(raw)); err != nil {
 		return err
 	}
 	s.decoded = sync.OnceValues(func() ([]byte, error) {

@@ -29,6 +29,11 @@ func NeedsDecoding(start []byte) bool {
 	return !bytes.Equal(text, start) && bytes.IndexByte(text, 0) < 0
 }
 
+// IsUTF16 reports whether start begins with a byte order mark of UTF-16.
+func IsUTF16(start []byte) bool {
+	return bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff"))
+}
+
 // TextReader is Text for a stream. Binary content passes unchanged.
 func TextReader(stream io.Reader) io.Reader {
 	buffered := bufio.NewReaderSize(stream, 64<<10)

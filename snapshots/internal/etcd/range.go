@@ -58,7 +58,8 @@ func ReadRangeResponse(name string, source io.Reader, size int64) (*stores.Store
 		Count  json.Number
 		Kvs    []jsonKeyValue
 	}
-	err := json.NewDecoder(io.LimitReader(source, maxRangeResponseBytes)).Decode(&output)
+	decoder := json.NewDecoder(io.LimitReader(source, maxRangeResponseBytes))
+	err := decoder.Decode(&output)
 	var wrongType *json.UnmarshalTypeError
 	var notBase64 base64.CorruptInputError
 	switch {
@@ -71,6 +72,9 @@ func ReadRangeResponse(name string, source io.Reader, size int64) (*stores.Store
 		return nil, fmt.Errorf("the output of etcdctl is damaged: %w", err)
 	case output.Kvs == nil:
 		return nil, errors.New("the output of etcdctl has no keys")
+	}
+	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
+		return nil, errors.New("more text follows the output of etcdctl: save one output, and nothing else, in each file")
 	}
 	slices.SortStableFunc(output.Kvs, func(a, b jsonKeyValue) int { return cmp.Compare(a.revision(), b.revision()) })
 	read := int64(0)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/snapshots/base/safefile"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/stores"
@@ -222,8 +223,9 @@ func (r *reader) readFile(name string) {
 	}
 	defer file.Close()
 	var store *stores.Store
-	head, _ := io.ReadAll(io.LimitReader(file, SniffSize)) // a read error recurs when the rest is read
-	whole := io.MultiReader(bytes.NewReader(head), file)
+	content := safefile.TextReader(file)
+	head, _ := io.ReadAll(io.LimitReader(content, SniffSize)) // a read error recurs when the rest is read
+	whole := io.MultiReader(bytes.NewReader(head), content)
 	switch encoding := objectstore.DetectEncoding(name, head, size); {
 	case etcd.IsDatabase(head):
 		var database stores.RandomAccessFile
