@@ -89,15 +89,15 @@ func (r *gzipReader) Close() error {
 const (
 	// maxZstdWindow is the largest window in bytes that the zstd tool reads by default.
 	maxZstdWindow = 128 << 20
-	// maxTinyZstdSize and maxTinyZstdContent limit the bytes of a stream, and of its content, that is
+	// maxSmallZstdSize and maxSmallZstdContent limit the bytes of a stream, and of its content, that is
 	// decoded in one call. That needs no window, which a frame may declare far larger than its content.
-	maxTinyZstdSize, maxTinyZstdContent = 8 << 10, 512 << 10
+	maxSmallZstdSize, maxSmallZstdContent = 32 << 10, 512 << 10
 )
 
 // A zstdReader is a Zstandard decoder that returns to zstdReaders when it is closed.
 type zstdReader struct {
 	decoder *zstd.Decoder
-	tiny    []byte // the buffer for maxTinyZstdContent
+	small   []byte // the buffer for maxSmallZstdContent
 	input   zeroCounter
 	// padding follows the input, and is as long as a magic number. The decoder thus finds a wrong one
 	// after the last frame, however few zeros follow that. Any other use of it means a truncation.
@@ -110,16 +110,16 @@ type zstdReader struct {
 var zstdReaders = sync.Pool{New: func() any {
 	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
 		zstd.WithDecoderMaxWindow(maxZstdWindow), zstd.WithDecodeAllCapLimit(true)) // the options are valid
-	return &zstdReader{decoder: decoder, tiny: make([]byte, 0, maxTinyZstdContent)}
+	return &zstdReader{decoder: decoder, small: make([]byte, 0, maxSmallZstdContent)}
 }}
 
 // newZstdReader returns a reader that decompresses Zstandard data. It must be closed at most once.
 func newZstdReader(packed io.Reader) io.ReadCloser {
 	r := zstdReaders.Get().(*zstdReader)
 	r.padding.Reset(make([]byte, len(zstdMagic)))
-	buffered := bufio.NewReaderSize(packed, maxTinyZstdSize)
-	if whole, err := buffered.Peek(maxTinyZstdSize); errors.Is(err, io.EOF) {
-		if content, err := r.decoder.DecodeAll(whole, r.tiny); err == nil {
+	buffered := bufio.NewReaderSize(packed, maxSmallZstdSize)
+	if whole, err := buffered.Peek(maxSmallZstdSize); errors.Is(err, io.EOF) {
+		if content, err := r.decoder.DecodeAll(whole, r.small); err == nil {
 			r.output, r.err = bytes.NewReader(content), nil
 			return r
 		}
