@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/golden"
-	"restate-lint/golden/linter"
+	"restate-lint/rules/config"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -21,7 +21,7 @@ import (
 const vanished golden.ComparisonState = "vanished"
 
 // An Entry is the part of a Report about one capture, or about one golden file whose capture has
-// vanished. Create it with Compare or UncheckedEntry.
+// vanished. Create it with NewEntry or UncheckedEntry.
 type Entry struct {
 	*golden.Comparison
 	// StatedHarm is the damage that the verdict on the capture states. See also the method Harm.
@@ -47,16 +47,13 @@ type Entry struct {
 	isSuperseded bool // the capture is in a dated series, and a later capture of its cluster was compared
 }
 
-// Compare calls l.CompareWithGolden with the given arguments, and adds what a report needs to know
-// about result, so that the caller can drop it. The entry is never nil, even with an error.
-func Compare(
-	l *linter.Linter, result *diagnosis.Result, store golden.Store, redactions golden.Redactions,
-) (*Entry, error) {
-	c, err := l.CompareWithGolden(result, store, redactions)
+// NewEntry returns the entry for c, the comparison of the given result with its golden file. It keeps
+// what a report needs to know about result, so that the caller can drop that. file is the
+// configuration of the capture, and redactions are those of the comparison.
+func NewEntry(c *golden.Comparison, result *diagnosis.Result, file *config.File, redactions golden.Redactions) *Entry {
 	e := &Entry{Comparison: c, StatedHarm: harmOf(result)}
 	isError := func(f lint.Finding) bool { return f.Severity == lint.Error }
 	if !e.StatedHarm.IsZero() && !slices.ContainsFunc(result.Findings, isError) {
-		file := l.ConfigOf(string(result.Name)).File
 		e.RulesOff = lists.Filter(slices.Sorted(maps.Keys(file.Rules)), file.IsRuleDisabled)
 	}
 	if release := result.Capture.NewerRelease(); release.IsNewerThanKnown() {
@@ -71,7 +68,7 @@ func Compare(
 	if c.Difference == nil {
 		e.UncomparedErrors = uncomparedErrors(result, c.ToleratedErrors, redactions)
 	}
-	return e, err
+	return e
 }
 
 // uncomparedErrors returns Entry.UncomparedErrors for the given result, with the redactions applied.

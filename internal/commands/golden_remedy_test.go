@@ -373,5 +373,5 @@ func TestGoldenAccept_PrunesOnlyFilesThatCannotBeTheBaseline(t *testing.T) {
 func TestGoldenCheck_RemedyKeepsHintsForOtherCaptures(t *testing.T) {
 	w := lostBaseline{steps: "old a/prod; old b/prod; accept; redact; new a/prod; new a/eu"}.prepare(t, true)
 	assertMentions(t, w.runLinter("golden", "check", "a"),
-		"\n  cp ", "Repair: restate-lint check --steps a/prod\n", "a/prod: the golden file is out of date", "!golden accept")
+		"has several:", "Repair: restate-lint check --steps a/prod\n", "a/prod: the golden file is out of date", "!golden accept")
 }

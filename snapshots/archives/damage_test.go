@@ -296,7 +296,7 @@ func gunzip(t *testing.T, packed []byte) []byte {
 
 // Sizes that a tiny archive declares must not be allocated.
 func TestFS_SmallArchiveAllocatesLittle(t *testing.T) {
-	var bound uint64 = 1 << 20
+	var bound uint64 = maxSmallZstdContent + 512<<10 // the first is the fixed buffer of a decoder
 	window := makeZstd(t, []byte(smallFiles["c/d/third"]), zstd.WithWindowSize(128<<20), zstd.WithSingleSegment(false))
 	for name, packed := range map[string][]byte{
 		"gz": makeGzip(t, bytes.Repeat([]byte{0}, 50_000)), "tar": makeTar(t, smallFiles),

@@ -91,7 +91,7 @@ const (
 	maxZstdWindow = 128 << 20
 	// maxSmallZstdSize and maxSmallZstdContent limit the bytes of a stream, and of its content, that is
 	// decoded in one call. That needs no window, which a frame may declare far larger than its content.
-	maxSmallZstdSize, maxSmallZstdContent = 32 << 10, 512 << 10
+	maxSmallZstdSize, maxSmallZstdContent = 32 << 10, 1 << 20
 )
 
 // A zstdReader is a Zstandard decoder that returns to zstdReaders when it is closed.

@@ -202,8 +202,8 @@ func TestRead_SmallArchiveAllocatesLittle(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, allocated := readFromStdin(archive)
 			limit := 4096 * max(len(archive), 1024)
-			if strings.HasPrefix(name, "zeros") { // these really expand to megabytes, which are then read
-				limit += 8 << 20
+			if strings.HasPrefix(name, "zeros") { // these really expand to up to 4 MiB, which are then read
+				limit += 4 << 20
 			}
 			if allocated > limit {
 				t.Errorf("reading %d bytes allocated %d, want at most %d", len(archive), allocated, limit)

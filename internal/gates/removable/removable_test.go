@@ -552,7 +552,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 	for name, example := range map[string]struct{ nameOfN4, selector, want string }{
 		"name":                 {nameOfN4: "n4", selector: "n4", want: "N4"},
 		"id outranks name":     {nameOfN4: "N3", selector: "N3", want: "N3"},
-		"number outranks name": {nameOfN4: "1", selector: "1", want: "N1"},
+		"name outranks number": {nameOfN4: "1", selector: "1", want: "N4"},
 		"zone":                 {nameOfN4: "n4", selector: "zone:eu.a", want: "N1 N2"},
 		"shared name": {
 			nameOfN4: "n3", selector: "n3",
