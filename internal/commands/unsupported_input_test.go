@@ -115,7 +115,8 @@ func TestDocumentBeyondLimit_IsNotDamaged(t *testing.T) {
 		logs[id] = fmt.Sprintf(`[%d,{"chain":[[1,{"index":0,"kind":"local","params":"1"}]]}]`, id)
 	}
 	var packed bytes.Buffer
-	compressor, _ := zstd.NewWriter(&packed)                                                     // gzip cannot pack tightly enough to reach the limit
+	// gzip cannot pack tightly enough to reach the limit.
+	compressor, _ := zstd.NewWriter(&packed)
 	_, _ = io.WriteString(compressor, `{"version":1,"logs":[`+strings.Repeat(" ", 128<<20)+`]}`) // a buffer cannot fail
 	_ = compressor.Close()
 	for name, content := range map[string][]byte{

@@ -61,7 +61,9 @@ func TestRun_UnknownFlagOrMissingArgumentChangesNoFile(t *testing.T) {
 	}
 	want := filesBelow(t)
 	forEachCommand(func(path []string, command *cli.Command) {
-		mistakes := []string{"--no-such-flag", "--no-such-flag prod", "prod --color=blue", "prod --format=jsno", "prod --format"}
+		mistakes := []string{
+			"--no-such-flag", "--no-such-flag prod", "prod --color=blue", "prod --format=jsno", "prod --format",
+		}
 		if isOptional := strings.HasPrefix(command.ArgsUsage, "[CAPTURE"); command.ArgsUsage != "" && !isOptional {
 			mistakes = append(append(mistakes, ""), tooFewArguments[command.Name]...)
 		}

@@ -66,7 +66,8 @@ type pastedValue struct {
 // have been a capture, or has output of etcdctl.
 func (t *transcript) hasEvidence() bool {
 	hasContent := func(value pastedValue) bool { return !value.isEmpty }
-	return t.isAlteredArchive || t.hasEtcdOutput || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
+	return t.isAlteredArchive || t.hasEtcdOutput ||
+		len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
 // mayBeTranscript reports whether f may be a saved terminal session, so that the restatectl output
