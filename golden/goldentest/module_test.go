@@ -37,7 +37,7 @@ func TestRun_FromSeparateModule(t *testing.T) {
 	})
 }
 
-// buildUserTests compiles testdata/module/user_test.go in a new module that requires the module at
+// buildUserTests compiles the files in testdata/module in a new module that requires the module at
 // root, and returns the path of the test binary. It uses no network: the module gets the
 // requirements and checksums of this module, whose dependencies are in the module cache.
 func buildUserTests(t *testing.T, root string) string {
@@ -57,6 +57,8 @@ func buildUserTests(t *testing.T, root string) string {
 		"go.mod":       goMod,
 		"go.sum":       read(filepath.Join(root, "go.sum")),
 		"user_test.go": read("testdata/module/user_test.go"),
+
+		"clusters_test.go": read("testdata/module/clusters_test.go"), // the file of the guide to the Go API
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)

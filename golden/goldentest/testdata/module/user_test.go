@@ -10,10 +10,6 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-func TestCaptures(t *testing.T) {
-	goldentest.Run(t, "captures/...")
-}
-
 func TestCustomRule(t *testing.T) {
 	rule := &lint.Rule{ID: "custom-always", Severity: lint.Warning, Run: func(pass *lint.Pass) {
 		pass.Report(lint.Finding{Title: "A custom finding"})
