@@ -13,6 +13,9 @@ type PartialMetadata struct {
 	Loglets []*Loglet
 	// Presence returns whether a node id is registered, as far as the tables prove it.
 	Presence func(cluster.NodeID) Presence
+	// WithoutLogServer lists the nodes that the tables show without the log-server role, in ascending
+	// order.
+	WithoutLogServer []cluster.NodeID
 	// NodesVersion is the highest version of the nodes configuration that a table states, or 0.
 	NodesVersion uint64
 	// HasAllNodes is set if the tables list every registered node.

@@ -40,6 +40,11 @@ type DataSafety struct {
 func (a *assessor) assessData() (safety DataSafety, doubts []sim.Reason) {
 	status := a.status
 	copies := a.copies
+	// A migration of the metadata restarts one node after another. While it stops logs, that outage is
+	// all there is to report.
+	if len(status.Logs.Unavailable) > 0 && lists.All(sortedIDs(copies.unreadable.nodes), a.evidence.MayBeMigrating) {
+		copies.unreadable = absentMembers{}
+	}
 	corrupt := lists.Filter(status.Unresponsive, a.exitedWithCorruptFiles)
 	markedLost := lists.Filter(status.Unresponsive, a.evidence.Durability.IsMarkedLost)
 	isUnprovenVoter := func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) }

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health/sim"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/property"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
 )
@@ -83,5 +84,29 @@ func TestAssess_SharedPlacementsDoNotChangeCopiesOrReads(t *testing.T) {
 		if diff := cmp.Diff(results(given.SeparatePlacements), results(given.SharedPlacements)); diff != "" {
 			t.Fatalf("results mismatch (-separate placements +shared ones):\n%s", diff)
 		}
+	}
+}
+
+func TestAssess_HalfDoneMigrationPutsNoDataAtRisk(t *testing.T) {
+	suspended := func(ids ...int) given.Fact {
+		return given.All(given.LacksRole(cluster.RoleLogServer, ids...), given.LacksRole(cluster.RoleWorker, ids...),
+			given.LacksRole(cluster.RoleHTTPIngress, ids...), given.OnlyMetadata)
+	}
+	tests := []struct {
+		name string
+		fact given.Fact
+		want bool
+	}{
+		{"two of three nodes run in migration mode", suspended(1, 2), false},
+		{"they were drained as workers", given.All(suspended(1, 2), given.Worker(cluster.WorkerDisabled, 1, 2)), true},
+		{"they are still workers", given.LacksRole(cluster.RoleLogServer, 1, 2), true},
+		{"no log has an outage", given.All(suspended(4, 5), given.SealedOn(4, 5), given.Worker(cluster.WorkerActive, 4, 5)), true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := Assess(given.Cluster(t, test.fact)).Has(RecordsUnreadable); got != test.want {
+				t.Errorf("Has(RecordsUnreadable) = %t, want %t", got, test.want)
+			}
+		})
 	}
 }

@@ -276,3 +276,27 @@ func TestMemberStates_NodeInNoNodesetMayLackTheRole(t *testing.T) {
 		}
 	}
 }
+
+func TestMemberStates_TakenIDDoesNotHoldUpFormerLogServer(t *testing.T) {
+	t.Parallel()
+	states := []nodesetEntry{{"provisioning", true, suppliesNever}, {"read-only", true, suppliesLater}}
+	for _, isOpen := range []bool{false, true} {
+		check := memberRow{states, 3, 2, isOpen}.ask(t)("check")
+		first := check.Get(fmt.Sprint("captures.0.plan.", check.indexOf(actions.AddLogServerRole)))
+		if nodes := first.Get("args.nodes|@ugly").Raw; nodes != `["N5"]` || check.indexOf(actions.NoKnownRepair) >= 0 {
+			t.Errorf("open %t: the role first goes to %s, want N5 and a whole plan: %s", isOpen, nodes, check.Get("captures.0.plan.#.action"))
+		}
+	}
+}
+
+func TestMemberStates_HeadlineNamesRoleAndNotDrain(t *testing.T) {
+	t.Parallel()
+	for _, isOpen := range []bool{false, true} {
+		dir := t.TempDir()
+		memberRow{[]nodesetEntry{{"read-only", true, suppliesLater}}, 3, 2, isOpen}.write(t, dir, 20)
+		_, out, _ := runBuffered([]string{"check", dir})
+		if headline, _, _ := strings.Cut(out, "Findings"); !strings.Contains(headline, "N4 lacks") || strings.Contains(headline, "drain") {
+			t.Errorf("open %t: want the role, and no drain, in:\n%s", isOpen, headline)
+		}
+	}
+}

@@ -304,3 +304,23 @@ func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
 		}
 	}
 }
+
+func TestCheck_ReportsPastedMembersWithoutRole(t *testing.T) {
+	t.Parallel()
+	const nodes = `$ restatectl nodes list
+Node Configuration (v21)
+ NODE  GEN  NAME  ADDRESS          ROLES
+ N1    1    n1    http://n1:5122/  admin | log-server | metadata-server | worker
+ N2    1    n2    http://n2:5122/  log-server
+ N4    1    n4    http://n4:5122/  worker
+ N5    1    n5    http://n5:5122/  worker
+`
+	for nodeset, want := range map[string]string{"N1, N2": "[]", "N1, N4": "[warning]", "N4, N5": "[error error]", "N3, N4": "[error]"} {
+		logs := "$ restatectl logs list\n L-ID  FROM-LSN  KIND        LOGLET-ID  REPLICATION  SEQUENCER  NODESET\n" +
+			" 0     1         Replicated  0_0        {node: 2}    N1:1       [" + nodeset + "]\n"
+		_, report := checkTexts(t, t.TempDir(), nodes, logs)
+		if got := fmt.Sprint(findingValues(report, "role-state-mismatch", "severity")); got != want {
+			t.Errorf("[%s] gives findings of the severities %s, want %s", nodeset, got, want)
+		}
+	}
+}

@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/repair/remedies"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
@@ -62,7 +61,7 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 		// The nodesets need their own members back, and not just any log server.
 		if former := formerLogServers(pass, nodes); role == cluster.RoleLogServer && len(former) > 0 {
 			finding.MissingNodes = former
-			finding.Actions = actions.AddLogServerRole.UnlessEmpty(message.Nodes(former...))
+			finding.Actions = remedies.AddLogServerRole(pass.Health, former...)
 		}
 		pass.Report(finding)
 	}

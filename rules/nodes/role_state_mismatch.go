@@ -29,10 +29,13 @@ var RoleStateMismatch = &lint.Rule{
 	Explains: []lint.Explanation{
 		lint.Explain(lint.SameNode, lint.RuleMetadataQuorum),
 		explains.NodeLossCausesOutage.ByMembers(), explains.MemberIsMissing.ByMembers(),
+		lint.Explain(lint.SameNode, DrainIncomplete.ID).ByMembers(),
 	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.FaultNoLogServerRole: reportRunningWithoutRole},
 		Run:     checkRoleStateMismatch,
+
+		RunPartial: func(pass *diagnosis.Pass) { reportPastedWithoutRole(pass) },
 	},
 }
 

@@ -196,7 +196,8 @@ func (member Member) MayRespondLater() bool {
 // start its log server on an empty disk, and believe it when it denies having a record. That is so
 // in the storage state gone. Measured with Restate 1.8.1: such a member helped to seal a segment
 // that then lacked 25 of 30 acknowledged writes. The result is also true if the capture does not
-// show the state.
+// show the state. A provisioning member is believed too, but its disk does not count as lost: see
+// WasNeverLogServer, and the planner's proof for an empty start.
 func (member Member) MayRespondWithLostDisk() bool {
 	isGone := member.State.HasLostData() && member.State.isAuthoritative()
 	return member.Class == Registered && (isGone || member.Defect == StateNotShown)

@@ -406,5 +406,7 @@ func (c *Capture) pastedMetadata() *snapshots.PartialMetadata {
 		Presence:      c.Pasted.Presence,
 		HasAllNodes:   c.Pasted.HasAllNodes(),
 		LacksNodesets: c.Pasted.LacksNodesets || c.Pasted.OmitsOlderSegments(),
+
+		WithoutLogServer: c.Pasted.NodesWithoutLogServer(),
 	}
 }

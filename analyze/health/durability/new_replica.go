@@ -39,13 +39,11 @@ func (p *Partition) MayLackRecords(returned ...cluster.NodeID) bool {
 // mayLackRecord reports whether some record of a replicated segment may be only on members that do
 // not serve it, apart from the nodes in returned.
 func (m *Model) mayLackRecord(segment *snapshots.Segment, returned []cluster.NodeID) bool {
-	placement := segment.Placement
-	enough := max(placement.Replication.Copies(), 1)
-	if m.CountLost(segment)+placement.MemberCounts.AwaitingRole < enough { // nearly always
+	if m.CountLost(segment)+segment.Placement.MemberCounts.AwaitingRole == 0 { // nearly always
 		return false
 	}
-	silent := slices.DeleteFunc(m.Members(segment), func(member cluster.Member) bool {
-		return !member.IsLost() && !member.AwaitsRole() || slices.Contains(returned, member.Node)
+	others := slices.DeleteFunc(m.Members(segment), func(member cluster.Member) bool {
+		return slices.Contains(returned, member.Node)
 	})
-	return len(silent) >= enough && cluster.MayBeWriteQuorum(silent, placement.Replication)
+	return MayHaveNoCopy(segment, others) || MayNeedMissingRole(segment, others)
 }

@@ -144,6 +144,13 @@ func hasMigrationRoles(n Node) bool {
 	return n.LacksRole(cluster.RoleWorker) && n.LacksRole(cluster.RoleLogServer) && n.LacksRole(cluster.RoleHTTPIngress)
 }
 
+// MayBeMigrating reports whether the node with the given id seems to run in metadata migration mode,
+// whatever the other nodes do: it has stopped being both a log server and a worker, without a drain.
+func (e *ClusterEvidence) MayBeMigrating(id cluster.NodeID) bool {
+	n := e.Node(id)
+	return n != nil && hasMigrationRoles(*n) && n.StorageState.IsActive() && n.WorkerState.IsActive()
+}
+
 // mayHaveDroppedRole reports whether a node for which hasMigrationRoles is true seems to have had
 // more roles earlier. That distinguishes a migration from a new cluster whose admin nodes started
 // first, where no node has had more roles.

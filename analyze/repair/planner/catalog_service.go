@@ -44,7 +44,7 @@ var serviceActions = []definition{
 		risk:    actions.RiskRedundancy,
 
 		vary:       varyLowerReplication,
-		requires:   requires(clusterIsIntended, metadataIsWritable, storeIsRepaired, newReplicasKeepWrites),
+		requires:   requires(clusterIsIntended, metadataIsWritable, storeIsRepaired, newReplicasKeepWrites, possibleReplicasCanRead),
 		effect:     matchesWorkers,
 		isDone:     areWorkersMatched,
 		isSingular: true,

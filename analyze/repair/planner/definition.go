@@ -433,8 +433,7 @@ func (d *definition) mayLeadToSeal() bool {
 // either replication, an unpin, an unfreeze and the restart of a leader each stopped partitions. A
 // snapshot, a trim, a change of the metadata members and the removal of an unused node did not.
 func (d *definition) beginsSeal() bool {
-	addsNode := d.starts == newServers && d.withoutNewNode == ""
-	return d.changesPlacement || addsNode || d.takesDown == restartsNodes || d.takesDown == stopsWorkers
+	return d.changesPlacement || d.addsNode() || d.takesDown == restartsNodes || d.takesDown == stopsWorkers
 }
 
 // needsIntactMetadata reports whether the action must be withheld while nodes_config or

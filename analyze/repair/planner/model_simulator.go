@@ -282,6 +282,7 @@ func (m *model) adviseRepairs(state *clusterState, downtime actions.Downtime, no
 			"Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
 	}
 	others := lists.Without(m.repairableNodes(state.progress, downtime), m.lostDisks)
+	others = slices.DeleteFunc(others, m.hasTakenID) // their turn comes after a trim
 	if len(others) > 0 && m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
 		return message.Nodes(others...).Expand("First get {nodes} healthy again.")
 	}

@@ -35,15 +35,24 @@ var newNodeCanRead = newReplicasCanRead.unless(func(model *model, _ message.Args
 	return model.hasOutage() || len(model.coveredLogs()) > 0 && !model.isPlacementCertain()
 })
 
+// possibleReplicasCanRead is newReplicasCanRead for a step that is meant to lower the partition
+// replication. If the capture lacks the current value, any value above 1 may raise it.
+var possibleReplicasCanRead = newReplicasCanRead.unless(func(model *model, args message.Args) bool {
+	return model.capture().Partitions != nil || args.Replication.Copies() <= 1
+})
+
+// addsNode reports whether the step starts a node that the cluster does not have yet. The steps with a
+// text for withoutNewNode do not: they replace a lost disk.
+func (d *definition) addsNode() bool { return d.starts == newServers && d.withoutNewNode == "" }
+
 // newReplicaGuard returns the precondition that protects the new replicas which the action causes, or
-// nil if it causes none. A new node counts, because it has the worker role by default. The exceptions
-// are a stand-in, which lacks that role, and the replacement of a lost disk, whose replicas are gone
-// anyway.
+// nil if it causes none. A new node counts, because it has the worker role by default. The stand-in,
+// which a fixed procedure starts, lacks that role.
 func (d *definition) newReplicaGuard() *precondition {
 	switch {
 	case d.createsReplicas:
 		return newReplicasCanRead
-	case d.starts == newServers && d.withoutNewNode == "" && !d.isFixed:
+	case d.addsNode() && !d.isFixed:
 		return newNodeCanRead
 	}
 	return nil

@@ -31,6 +31,15 @@ func TestNewReplicasCanRead_Decisions(t *testing.T) {
 	checkPrecondition(t, newReplicasCanRead, message.Partitions(1), "", []preconditionRow{
 		{"only another partition lacks records", lacksRecords, nil, sim.Yes},
 	})
+	withoutTable := given.All(lacksRecords, given.OnlyMetadata, given.Without(given.TableFile, given.EpochFile))
+	copies := func(n uint8) message.Args { return message.Args{Replication: cluster.Replication{Node: n}} }
+	checkPrecondition(t, possibleReplicasCanRead, copies(2), actions.CreateMissingSnapshots, []preconditionRow{
+		{"the partition replication is unknown", withoutTable, nil, sim.No},
+		{"the partition replication is known", lacksRecords, nil, sim.Yes},
+	})
+	checkPrecondition(t, possibleReplicasCanRead, copies(1), "", []preconditionRow{
+		{"one replica is never more", withoutTable, nil, sim.Yes},
+	})
 	checkPrecondition(t, newNodeCanRead, message.Args{}, actions.CreateMissingSnapshots, []preconditionRow{
 		{"a new node", lacksRecords, nil, sim.No},
 		{"a new node during an outage", given.All(lacksRecords, given.Down(2, 3)), nil, sim.Yes},

@@ -105,5 +105,9 @@ func (d *definition) roleNotice(model *model, action *actions.Action) message.Me
 	if len(ids) == 0 {
 		return nil
 	}
-	return message.Nodes(ids...).Format("For this start, add log-server to the roles of {nodes}.")
+	notice := message.Nodes(ids...).Format("For this start, add log-server to the roles of {nodes}.")
+	if d.kind == actions.RestoreOldDisk && slices.ContainsFunc(ids, model.wasSeenRunning) { // see varyRestoreOldDisk
+		return notice.Append(message.New("A node that still runs needs a restart for that."))
+	}
+	return notice
 }

@@ -71,6 +71,14 @@ func TestReturnIsSafe_StartsOnlyTheOtherNodesIfLogsCannotMove(t *testing.T) {
 	}
 }
 
+func TestRoleNotice_AsksForRestartOfRunningNode(t *testing.T) {
+	m := modelOf(t, given.All(withoutRole, goneMember), nil)
+	notice := definitionOf(actions.RestoreOldDisk).roleNotice(m, new(actions.RestoreOldDisk.For(message.Nodes(3)))).String()
+	if !strings.Contains(notice, "needs a restart") {
+		t.Errorf("roleNotice() = %q, want it to ask for a restart", notice)
+	}
+}
+
 func TestRoleNotice_Decisions(t *testing.T) {
 	stopped := given.All(withoutRole, given.Down(3))
 	tests := []struct {

@@ -442,9 +442,8 @@ func varyLogServerRole(entry *definition, model *model, args *message.Args) mess
 	if !slices.ContainsFunc(args.Nodes, model.hasTakenID) {
 		return nil
 	}
-	if lists.All(args.Nodes, model.hasTakenID) { // the disk of the former log server is not theirs
-		entry.do, entry.reason = "Add log-server to the roles of {nodes}, and restart the {node|nodes}.", ""
-	}
+	// The disk of the former log server is not theirs.
+	entry.do, entry.reason = "Add log-server to the roles of {nodes}, and restart the {node|nodes}.", ""
 	return varyCheckNodesets(entry, model, args)
 }
 

@@ -422,3 +422,21 @@ func (t *triage) nodesToKeepRunning() []cluster.NodeID {
 		return t.status.IsCritical(n.ID) || mayBeCritical
 	})
 }
+
+func (t *triage) addLogServerRole(fault *health.Condition) actions.List {
+	return AddLogServerRole(t.status, fault.Nodes...)
+}
+
+// AddLogServerRole returns the actions that give the log-server role to the given nodes. Those that
+// only took the id of a log server get an action of their own. They must wait for a trim, and that
+// trim may need the former log servers back.
+func AddLogServerRole(status *health.Status, ids ...cluster.NodeID) actions.List {
+	nodes := status.Evidence().EffectiveNodes
+	newcomers := lists.Filter(ids, func(id cluster.NodeID) bool { return nodes.Member(id).WasNeverLogServer() })
+	list := actions.AddLogServerRole.UnlessEmpty(message.Nodes(lists.Without(ids, newcomers)...))
+	if len(newcomers) > 0 {
+		// The planner merges only actions whose texts are equal.
+		list = append(list, actions.AddLogServerRole.For(message.Args{Nodes: newcomers, Text: "with a taken id"}))
+	}
+	return list
+}

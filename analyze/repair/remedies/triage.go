@@ -69,7 +69,7 @@ var byCondition = map[health.Kind][]remedy{
 	health.FaultWritesRejected:        impairment(onNodes(actions.FreeDiskSpace)),
 	health.FaultReadOnlyOption:        impairment((*triage).dropReadOnlyOption),
 	health.FaultUnprovisioned:         {onNodes(actions.AttachOwnDisks)},
-	health.FaultNoLogServerRole:       impairment(onNodes(actions.AddLogServerRole)),
+	health.FaultNoLogServerRole:       impairment((*triage).addLogServerRole),
 	health.FaultMetadataStandby:       impairment((*triage).rejoinMetadataStore),
 	health.FaultAwaitingStore:         impairment(onNodes(actions.FixMetadataAddresses)),
 	health.FaultStoreUnreachable:      impairment(onNodes(actions.ConnectMetadataStore)),

@@ -235,3 +235,19 @@ func TestNewWhatIf_Exception_Decisions(t *testing.T) {
 		})
 	}
 }
+
+func TestUngatedRestart_ReturnsRoleDuringOutage(t *testing.T) {
+	capture := given.Cluster(t, given.LacksRole(cluster.RoleLogServer, 2, 3))
+	for node, want := range map[string]bool{"N1": false, "N2": true, "N3": true} {
+		result, err := NewWhatIf("", capture, rules.All(), []string{node})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if result.Before.Service != health.Outage || result.Answer != health.No {
+			t.Fatalf("the service is %v and the answer %v, want an outage and no", result.Before.Service, result.Answer)
+		}
+		if got := result.Ungated != nil && result.Ungated.IsAllowed(); got != want {
+			t.Errorf("the restart of %s is allowed as an exception: %t, want %t", node, got, want)
+		}
+	}
+}

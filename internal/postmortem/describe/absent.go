@@ -201,7 +201,7 @@ func (d *describer) memberWarning(id cluster.NodeID) string {
 	}
 	if member := d.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {
 		return fmt.Sprintf("%v (%s) has no copies of the records.", id, member.Label())
-	} else if member.AwaitsRole() {
+	} else if member.AwaitsRole() && !d.evidence.MigratingMetadata {
 		return fmt.Sprintf("%v lacks the log-server role, so it answers no reads and no writes.", id)
 	} else if member.HasUnknownState() {
 		return fmt.Sprintf("The quorums are unknown, because they depend on the storage state of %v.", id)

@@ -200,7 +200,7 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 		described.Quorums.Observed = d.observedQuorums(log, i)
 		described.Quorums.findWriters(checker, placement, acceptsWrites)
 		unreadable := lists.Filter(d.evidence.Durability.Members(&log.Segments[i]), func(member cluster.Member) bool {
-			return !member.ServesCopies()
+			return !member.MayHaveCopies() || member.AwaitsRole()
 		})
 		described.Quorums.Unreadable = lists.SortedUnion(cluster.IDs(unreadable))
 		described.Quorums.MayLackRecords = cluster.MayBeWriteQuorum(unreadable, placement.Replication)

@@ -39,12 +39,14 @@ func (t *Table) nodeFacts() (lines []string) {
 	if version := t.nodesVersion(); version > 0 {
 		lines = append(lines, fmt.Sprintf("Node Configuration (v%d)", version))
 	}
-	lines = append(lines, "NODE\tGEN\tNAME"+wording.If(t.hasStateColumn(), "\tSTORAGE-STATE"))
+	lines = append(lines, "NODE\tGEN\tNAME\tROLES"+wording.If(t.hasStateColumn(), "\tSTORAGE-STATE"))
+	rolesOf := t.roleReader()
 	for _, row := range t.Rows {
 		line := "?\t-\t-"
 		if id, err := row.nodeID(); err == nil {
 			line = id.String() + "\t-\t-"
 		}
+		line += "\t" + cmp.Or(string(rolesOf(row)), "-")
 		if state := cluster.StorageState(row.Cell(stateColumns...)); state.Known() {
 			line += "\t" + string(state)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -25,6 +26,9 @@ type Node struct {
 	StorageStatePos text.Position
 	// hasStateColumn is set if the node is in a table that has a column for storage states.
 	hasStateColumn bool
+	// lacksLogServer is set if a table shows that the node lacks the log-server role. mayBeMigrating
+	// is set if it also lacks the other roles that a migration of the metadata store suspends.
+	lacksLogServer, mayBeMigrating bool
 }
 
 // An Output collects what the tables of restatectl say about nodes and loglets. The zero value is
@@ -107,6 +111,16 @@ func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
 	return snapshots.Unverified
 }
 
+// NodesWithoutLogServer returns the nodes that the tables show without the log-server role, in
+// ascending order. It returns none if all nodes seem to run in metadata migration mode.
+func (o *Output) NodesWithoutLogServer() []cluster.NodeID {
+	ids := slices.Sorted(maps.Keys(o.nodes))
+	if lists.All(ids, func(id cluster.NodeID) bool { return o.nodes[id].mayBeMigrating }) {
+		return nil
+	}
+	return lists.Filter(ids, func(id cluster.NodeID) bool { return o.nodes[id].lacksLogServer })
+}
+
 // Add adds the facts in table.
 func (o *Output) Add(table *Table) {
 	if o.loglets == nil {
@@ -158,7 +172,7 @@ func (o *Output) addNodes(table *Table) {
 		o.nodesSource = table.Source
 		o.hasAllNodes = false
 	}
-	hasAll := table.listsAllNodes()
+	hasAll, rolesOf := table.listsAllNodes(), table.roleReader()
 	for _, row := range table.Rows {
 		id, err := row.nodeID()
 		if full := len(o.nodes) == MaxEntries; err != nil || full {
@@ -166,7 +180,7 @@ func (o *Output) addNodes(table *Table) {
 			o.Truncated = o.Truncated || full
 			continue
 		}
-		o.addNode(id, table, row)
+		o.addNode(id, table, row, rolesOf(row))
 	}
 	o.hasAllNodes = o.hasAllNodes || hasAll
 }
@@ -197,9 +211,12 @@ func (t *Table) hasStateColumn() bool {
 }
 
 // addNode records that node id is registered, with its storage state if row shows one.
-func (o *Output) addNode(id cluster.NodeID, table *Table, row Row) {
+func (o *Output) addNode(id cluster.NodeID, table *Table, row Row, roles rowRoles) {
 	node := o.nodes[id]
 	node.ID = id
+	if roles != mayHaveLogServer {
+		node.lacksLogServer, node.mayBeMigrating = true, roles == onlyMigrationRoles
+	}
 	node.hasStateColumn = node.hasStateColumn || table.hasStateColumn()
 	if state := cluster.StorageState(row.Cell(stateColumns...)); state.Known() {
 		node.StorageState = state
