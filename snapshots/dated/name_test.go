@@ -156,7 +156,7 @@ func TestParse_YearLastGivesNoTime(t *testing.T) {
 	all := append([]string{"-10-15", "-10-15-04", ".10.15.04", "-10-15_04"}, unlikeDates...)
 	for date, clocks := range map[string][]string{
 		"30.12.2026": all, "30-12-2026": all, "12-30-2026": all, "30_12_2026": all, "30/12/2026": all, "30 12 2026": all,
-		"30122026": append([]string{"1015"}, all...), "30-Dec-2026": all, "30Dec2026": all,
+		"30122026": append([]string{"1015"}, all...), "30-Dec-2026": all, "30Dec2026": all, "Dec-30-2026": all,
 		"1.2.2026": unlikeDates, "1Dec2026": unlikeDates, "December 30, 2026": unlikeDates,
 	} {
 		for _, clock := range clocks {
@@ -177,8 +177,9 @@ func TestParse_YearLastGivesNoTime(t *testing.T) {
 // endsInDayAndMonth reports whether the words end in a two-digit day and a month.
 func endsInDayAndMonth(words []string) bool {
 	isDay := func(word string) bool { return len(word) == 2 && "01" <= word && word <= "31" && word[1] <= '9' }
+	isPart := func(word string) bool { return isDay(word) || word == "may" }
 	n := len(words)
-	return n > 1 && isDay(words[n-2]) && (isDay(words[n-1]) || words[n-1] == "may")
+	return n > 1 && isPart(words[n-2]) && isPart(words[n-1])
 }
 
 func TestParse_FindsTheDateBehindAnyNameOfACluster(t *testing.T) {

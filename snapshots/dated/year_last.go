@@ -6,7 +6,8 @@ const (
 	monthName = `(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(?:uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?`
 	// dayAndMonth matches the part of a date that precedes its year, such as "30.12.", "1/2/" or
 	// "December 30, ". If neither number has just one digit, its two groups are the separators.
-	dayAndMonth = `(?i:(?:^|\D)` + day + `([-_./ ]?)(?:` + day + `|` + monthName + `)([-_./ ]?)` +
+	dayAndMonth = `(?i:(?:(?:^|\D)` + day + `|(?:^|[^a-z])` + monthName + `)([-_./ ]?)` +
+		`(?:` + day + `|` + monthName + `)([-_./ ]?)` +
 		`|(?:^|\D)\d\d?(?:[-_./ ]\d\d?[-_./ ]|[-_. ]*` + monthName + `[-_., ]*)` +
 		`|(?:^|[^a-z])` + monthName + `[-_. ]*\d\d?[-_., ]+)`
 	// withShortYear matches a date whose year has two digits. So must its day and its month, or a
