@@ -65,7 +65,7 @@ func (d *PendingDocument) readList(scanner *text.Scanner, name string) (done boo
 	if name == "logs" {
 		d.logs = &Logs{Document: d.Document}
 		reader := &logsReader{RawDocument: &d.RawDocument, logs: d.logs, shape: &d.shape, scanner: scanner}
-		return true, scanner.EachElement('[', text.MaxElements, reader.readLog)
+		return true, reader.readLogs()
 	}
 	if listElementNames[name] == "" {
 		return false, nil
