@@ -150,11 +150,12 @@ type UnreadableSegments struct {
 func (st *Status) UnreadableSegments(without ...cluster.NodeID) (unreadable UnreadableSegments) {
 	isLeft := func(id cluster.NodeID) bool { return st.isResponsive(id) && !slices.Contains(without, id) }
 	model := st.evidence.Durability
+	isReadable := model.ReadableOn(isLeft)
 	for _, partition := range model.Partitions() {
 		for i := range partition.NeededSegments() {
 			segment := &partition.Log.Segments[i]
 			id := cluster.NewLogletID(partition.Log.ID, segment.Index)
-			switch model.IsReadable(segment, isLeft) {
+			switch isReadable(segment) {
 			case sim.No:
 				unreadable.Certain = append(unreadable.Certain, id)
 			case sim.Unknown:

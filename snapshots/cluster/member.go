@@ -22,6 +22,10 @@ type Member struct {
 	Location Location
 }
 
+// UsualNodesetSize is a capacity for a list of members that few nodesets exceed. A list with a
+// constant capacity can stay on the stack.
+const UsualNodesetSize = 9
+
 // A RolePresence states whether a node runs with the log-server role. Restate never looks at the
 // roles of a member: it counts the member in quorums and sends it requests, and a member without the
 // role does not respond (measured with Restate 1.8.1).

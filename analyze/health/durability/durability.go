@@ -63,6 +63,8 @@ type Model struct {
 	retainsOneSnapshot bool // all workers keep one snapshot, so the archived LSN is the newest
 	partitions         []*Partition
 	lostCounts         map[*snapshots.Segment]int // see countLostInAdvance
+	// members holds the result of nodes.Member for each registered node.
+	members cluster.IDMap[cluster.NodeID, *cluster.Member]
 }
 
 // New builds the model for a capture. The function mayStillStart is called for replicas in the
@@ -73,6 +75,9 @@ func New(capture *evidence.Capture, mayStillStart func(cluster.PartitionID, clus
 	model.LogStores = inspectLogStores(capture, model.Foreign.Nodes)
 	metadata := capture.EffectiveMetadata()
 	model.nodes = metadata.Nodes
+	for _, member := range model.nodes.Candidates(func(*snapshots.Node) bool { return true }) {
+		model.members.Set(member.Node, &member)
+	}
 	model.lostCounts = model.countLostInAdvance(capture.Logs)
 	model.firstWorker = firstWorker(model.nodes)
 	model.Workers, model.draining = findWorkers(model.nodes)

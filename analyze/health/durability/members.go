@@ -14,13 +14,25 @@ import (
 // Members returns the distinct members of the nodeset of a replicated segment, each with all that
 // the capture shows about its copies. See [cluster.Member.Holding].
 func (m *Model) Members(segment *snapshots.Segment) []cluster.Member {
-	return m.MembersInto(make([]cluster.Member, 0, len(segment.Nodeset())), segment)
+	// This function is inlined, so the list of a caller that does not keep it stays on the stack.
+	return m.MembersInto(make([]cluster.Member, 0, cluster.UsualNodesetSize), segment)
 }
 
 // MembersInto is like Members, but overwrites buffer, which may be nil. It is meant for loops over
 // all segments.
 func (m *Model) MembersInto(buffer []cluster.Member, segment *snapshots.Segment) []cluster.Member {
-	members := m.nodes.MembersInto(buffer, segment.Nodeset())
+	nodeset := segment.Nodeset()
+	members := slices.Grow(buffer[:0], len(nodeset))
+	for _, id := range nodeset {
+		if member := m.members.Get(id); member != nil {
+			members = append(members, *member)
+		} else {
+			members = append(members, m.nodes.Member(id))
+		}
+	}
+	if segment.Placement == nil || segment.Placement.MemberCounts.Distinct != len(nodeset) {
+		members = cluster.RemoveDuplicates(members)
+	}
 	if m.LogStores.isEmpty() {
 		return members
 	}
@@ -229,6 +241,28 @@ func HasOneMember(placement *snapshots.Placement) bool {
 	return placement != nil && placement.MemberCounts.Distinct == 1
 }
 
+// ReadableOn returns a function that is equivalent to IsReadable with the given isUp, but faster in
+// a loop over many segments. It is not safe for concurrent use.
+func (m *Model) ReadableOn(isUp func(cluster.NodeID) bool) func(*snapshots.Segment) Tristate {
+	supplies := cluster.OncePerNode(func(id cluster.NodeID) bool {
+		return m.nodes.Member(id).ServesAllCopies() && isUp(id)
+	})
+	return func(segment *snapshots.Segment) Tristate {
+		if placement := segment.Placement; placement != nil && m.LogStores.isEmpty() {
+			others := 0
+			for _, id := range placement.Nodeset {
+				if !supplies(id) {
+					others++
+				}
+			}
+			if others < min(placement.Replication.Copies(), len(placement.Nodeset)) {
+				return Yes // too few to hold all copies of a record
+			}
+		}
+		return m.IsReadable(segment, isUp)
+	}
+}
+
 // IsReadable reports whether every record of a needed segment has a copy on a node for which isUp
 // is true. It returns No if none of these nodes can have a copy. It returns Unknown if the other
 // members could form a write quorum, and so may hold all copies of a record: the SQL tables do not
@@ -240,7 +274,7 @@ func (m *Model) IsReadable(segment *snapshots.Segment, isUp func(cluster.NodeID)
 		}
 		return Yes
 	}
-	var others []cluster.Member
+	others := make([]cluster.Member, 0, cluster.UsualNodesetSize)
 	maySupply := false
 	for _, member := range m.Members(segment) {
 		serves := member.ServesCopies() && isUp(member.Node)

@@ -137,3 +137,52 @@ func TestCountLost_AgreesWithMembers(t *testing.T) {
 		}
 	}
 }
+
+// checkReadableOn compares ReadableOn with IsReadable for any failures of N1 to N5, on the last
+// segment of each log. It adds the results of IsReadable to seen.
+func checkReadableOn(t *testing.T, capture *evidence.Capture, model *durability.Model, seen map[durability.Tristate]bool) {
+	t.Helper()
+	for down := range 1 << 5 {
+		isUp := func(id cluster.NodeID) bool { return down<<1>>id&1 == 0 }
+		isReadable := model.ReadableOn(isUp)
+		for log := range capture.Logs.All() {
+			got, want := isReadable(log.Tail()), model.IsReadable(log.Tail(), isUp)
+			if got != want {
+				t.Fatalf("ReadableOn() gives %v for %v without the nodes %05b, want %v", got, model.Members(log.Tail()), down, want)
+			}
+			seen[want] = true
+		}
+	}
+}
+
+func TestReadableOn_AgreesWithIsReadable(t *testing.T) {
+	random, seen := property.Rand(4), make(map[durability.Tristate]bool)
+	for range property.Cases(10) {
+		capture := given.Cluster(t, given.RandomLogServers(random), given.RandomLogs(random, 100))
+		model := durability.New(capture, neverStarts)
+		checkReadableOn(t, capture, model, seen)
+
+		model.LogStores.Damaged = make(map[cluster.NodeID][]cluster.LogletID)
+		for log := range capture.Logs.All() {
+			id := cluster.NodeID(1 + random.IntN(5))
+			model.LogStores.Damaged[id] = append(model.LogStores.Damaged[id], log.Tail().Loglet)
+		}
+		checkReadableOn(t, capture, model, seen)
+	}
+	if len(seen) < 3 {
+		t.Errorf("IsReadable() returned only %v, want each result", seen)
+	}
+}
+
+func TestMembers_AgreeWithNodesConfiguration(t *testing.T) {
+	random := property.Rand(5)
+	for range property.Cases(10) {
+		capture := given.Cluster(t, given.RandomLogServers(random), given.RandomLogs(random, 100))
+		model := durability.New(capture, neverStarts)
+		for log := range capture.Logs.All() {
+			if got, want := model.Members(log.Tail()), capture.Nodes.Members(log.Tail().Nodeset()); !slices.Equal(got, want) {
+				t.Fatalf("Members() of log %d = %v, want %v", log.ID, got, want)
+			}
+		}
+	}
+}
