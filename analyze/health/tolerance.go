@@ -244,17 +244,13 @@ const minDomainsForQuorum = 3
 func (a *assessor) survivesAtReplicationScope() sim.Tristate {
 	status := a.status
 	for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
-		logCopies, _ := a.capture.Logs.ReplicatedProvider().Replication.Factor(scope)
-		replicas := 0
-		if table := a.capture.EffectiveMetadata().Partitions; table != nil {
-			replicas, _ = table.Replication.Factor(scope)
-		}
-		if max(logCopies, replicas) < 2 {
+		if !a.spreadsCopiesOver(scope) {
 			continue
 		}
 		domains := a.upNodesByDomain(scope)
 		switch critical, doubtful := a.simulateDomains(domains); {
 		case len(critical) > 0:
+			logCopies, _ := a.capture.Logs.ReplicatedProvider().Replication.Factor(scope)
 			needed := max(logCopies, 1) + 1 // one domain for each copy, and one to lose
 			if status.Metadata.Members > 0 {
 				needed = max(needed, minDomainsForQuorum)
@@ -270,15 +266,29 @@ func (a *assessor) survivesAtReplicationScope() sim.Tristate {
 	return sim.Yes
 }
 
+// spreadsCopiesOver reports whether the replication of logs or of partitions requires several
+// domains at the given scope.
+func (a *assessor) spreadsCopiesOver(scope cluster.Scope) bool {
+	logCopies, _ := a.capture.Logs.ReplicatedProvider().Replication.Factor(scope)
+	replicas := 0
+	if table := a.capture.EffectiveMetadata().Partitions; table != nil {
+		replicas, _ = table.Replication.Factor(scope)
+	}
+	return max(logCopies, replicas) > 1
+}
+
 // nameDomains returns a phrase such as "zone eu.a or eu.b".
 func nameDomains(scope cluster.Scope, domains []cluster.Location) string {
 	return scope.String() + " " + wording.JoinOr(domains)
 }
 
-// criticalZone returns the first zone whose loss would cause an outage, whatever the replication.
+// criticalZone returns the first zone whose loss would cause an outage in a fault-tolerant cluster.
 // It returns "" if there is none, if the cluster has only one zone, or if the caller assumed
 // failures.
 func (a *assessor) criticalZone() string {
+	if a.spreadsCopiesOver(cluster.ZoneScope) {
+		return "" // survivesAtReplicationScope has found none
+	}
 	if zones := a.upNodesByDomain(cluster.ZoneScope); len(zones) > 1 && !a.status.hasAssumedFailures {
 		if critical, _ := a.simulateDomains(zones); len(critical) > 0 {
 			return critical[0].String()
@@ -304,7 +314,7 @@ func (a *assessor) simulateDomains(
 	domains map[cluster.Location][]cluster.NodeID,
 ) (critical, doubtful []cluster.Location) {
 	for _, domain := range slices.SortedFunc(maps.Keys(domains), cluster.Location.Compare) {
-		if loss := a.status.LossWithout(&a.budget, domains[domain]...); loss.IsCertain() {
+		if loss := a.status.simulator.LossWithoutDomain(&a.budget, domains[domain]...); loss.IsCertain() {
 			critical = append(critical, domain)
 		} else if loss.Uncertain {
 			doubtful = append(doubtful, domain)

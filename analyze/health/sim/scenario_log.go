@@ -315,21 +315,29 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 // still seal a segment with the given placement. The result is a lower bound, and may be negative.
 //
 // A seal needs an f-majority: the members that miss the seal must not be able to form a write
-// quorum. That is certain as long as there are fewer such members than a record has copies.
+// quorum. That is certain as long as there are fewer such members than a record has copies. With
+// more, it still holds if they are in too few zones or regions, but perhaps not after one more
+// failure. The result is meaningful only if the other members are a write quorum.
 func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.Placement) int {
-	mayMissSeal := placement.Replication.Copies() - 1
+	evidence := s.evidence
 	isWriter := s.logRedundancyOf(c).isWriter
-	alreadyMissing := 0
+	missing := make([]cluster.Member, 0, cluster.UsualNodesetSize) // only their locations are set
 	for _, id := range placement.Nodeset {
-		if s.evidence.EffectiveNodes.Class(id) == cluster.Removed {
-			continue // quorums do not count a removed node
-		}
 		// To be safe, a member that accepts no records counts as missing, even if it can seal.
-		if i := s.evidence.nodeIndex(id); !c.contains(i) || !isWriter[i] {
-			alreadyMissing++
+		switch i := evidence.nodeIndex(id); {
+		case c.contains(i) && isWriter[i]:
+		case i >= 0:
+			missing = append(missing, cluster.Member{Location: evidence.NodeStates[i].Location})
+		case evidence.EffectiveNodes.Class(id) != cluster.Removed: // quorums do not count a removed node
+			missing = append(missing, cluster.Member{})
 		}
 	}
-	return mayMissSeal - alreadyMissing
+	tolerated := placement.Replication.Copies() - 1 - len(missing)
+	// A probe gets the full check instead, because a Budget is measured in the work of that check.
+	if tolerated < 0 && s.probe == nil && !cluster.MayBeWriteQuorum(missing, placement.Replication) {
+		return 0
+	}
+	return tolerated
 }
 
 // countsWriteQuorum reports whether counting the log servers that accept records proves that

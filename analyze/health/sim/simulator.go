@@ -76,9 +76,12 @@ type Simulator struct {
 	// doubtful are the parts that are not certain to be available in the baseline.
 	doubtful []int32
 	// indexedFailures is the largest number of failed nodes so far. A log that has so many spare
-	// log servers is not indexed.
-	indexedFailures int
-	singleLosses    map[cluster.NodeID]Loss
+	// log servers is not indexed. deferredFailures is the same number for LossWithoutDomain, which
+	// leaves it to the next call of LossWithout to complete the index.
+	indexedFailures, deferredFailures int
+	// isLogIndexed marks the logs that are in parts, by their position in the log metadata.
+	isLogIndexed []bool
+	singleLosses map[cluster.NodeID]Loss
 	// checksRoles is set if the capture has no partition table. The partitions cannot be simulated
 	// then, and only the roles of the remaining nodes indicate whether they become unavailable.
 	checksRoles bool
@@ -115,6 +118,7 @@ func NewSimulator(ss Scenarios) *Simulator {
 	simulator := &Simulator{
 		before:       ss,
 		byNode:       make([][]int32, len(ss[0].running)),
+		isLogIndexed: make([]bool, ss[0].evidence.Capture.EffectiveMetadata().Logs.Len()),
 		singleLosses: make(map[cluster.NodeID]Loss),
 		checksRoles:  ss[0].evidence.EffectivePartitions == nil,
 	}
@@ -142,6 +146,40 @@ func NewCapacitySimulator(ss Scenarios) *Simulator {
 // registered are ignored. The result is Incomplete if budget was spent before the call, so a new
 // Budget always gets an answer.
 func (s *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
+	return s.simulate(budget, ids, func(failures int) {
+		s.index(s.deferredFailures)
+		s.probe.work = 0 // that part of the index belongs to an earlier search
+		s.index(failures)
+	})
+}
+
+// maxLargeDomains is the largest number of large zones, or regions: each has at least a sixth of all
+// nodes. Most logs have a member in such a domain, so an index of their nodes would save nothing.
+const maxLargeDomains = 6
+
+// LossWithoutDomain is like LossWithout for the nodes of one zone or region. For a large domain, it
+// neither indexes nor simulates the logs that counting proves to stay writable, and charges nothing
+// for them. That does not pay with a partition table, because each partition simulates its log.
+func (s *Simulator) LossWithoutDomain(budget *Budget, ids ...cluster.NodeID) Loss {
+	evidence := s.before[0].evidence
+	if len(ids)*maxLargeDomains < len(evidence.NodeStates) || evidence.EffectivePartitions != nil {
+		return s.LossWithout(budget, ids...)
+	}
+	return s.simulate(budget, ids, func(failures int) {
+		s.index(1)
+		if failures > s.indexedFailures {
+			after := s.before.Without(ids...)
+			s.indexLogs(func(id cluster.LogID) bool {
+				return after.ToleratedFailures(id) < 0 && s.before.ToleratedFailures(id) < failures
+			})
+			s.deferredFailures = max(s.deferredFailures, failures)
+		}
+	})
+}
+
+// simulate implements LossWithout. The function index is called with the number of failed nodes,
+// and must add every part that may stop to s.parts.
+func (s *Simulator) simulate(budget *Budget, ids []cluster.NodeID, index func(failures int)) Loss {
 	evidence := s.before[0].evidence
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return evidence.nodeIndex(id) < 0 })
 	if len(ids) == 0 {
@@ -154,7 +192,7 @@ func (s *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
 		return Loss{Uncertain: true, Incomplete: true}
 	}
 	s.probe.work = 0
-	s.index(len(ids))
+	index(len(ids))
 	after := s.baseline.Without(ids...)
 	affected := s.affectedParts(after, ids)
 	loss := s.evaluate(after, affected)
@@ -237,21 +275,27 @@ func (s *Simulator) index(failures int) {
 		return
 	}
 	evidence := s.before[0].evidence
-	isFirst := s.indexedFailures == 0
-	if isFirst {
+	if s.indexedFailures == 0 {
 		s.add(Part{Kind: MetadataPart})
 		for i := range evidence.EffectivePartitions {
 			s.add(Part{PartitionPart, evidence.EffectivePartitions[i].Log, evidence.EffectivePartitions[i].ID})
 		}
 	}
+	s.indexLogs(func(id cluster.LogID) bool { return s.before.ToleratedFailures(id) < failures })
+	s.indexedFailures = failures
+}
+
+// indexLogs adds the logs for which mayStop is true to s.parts, unless they are already there.
+func (s *Simulator) indexLogs(mayStop func(cluster.LogID) bool) {
+	evidence := s.before[0].evidence
+	i := 0
 	for log := range evidence.Capture.EffectiveMetadata().Logs.All() {
-		spare := s.before.ToleratedFailures(log.ID)
-		isIndexed := !isFirst && spare < s.indexedFailures
-		if spare < failures && !isIndexed {
+		if !s.isLogIndexed[i] && mayStop(log.ID) {
+			s.isLogIndexed[i] = true
 			s.add(Part{LogPart, log.ID, evidence.PartitionOfLog(log.ID)})
 		}
+		i++
 	}
-	s.indexedFailures = failures
 }
 
 // maxIndexedNodes is the largest number of nodes under which Simulator.byNode lists one part. A
