@@ -69,10 +69,31 @@ func (a *assessor) assessData() (safety DataSafety, doubts []sim.Reason) {
 }
 
 // findSegmentsWithoutWriteQuorum returns the placements whose working members cannot form a write
-// quorum. Status.SegmentsWithoutWriteQuorum calls it once, on first use.
-func (a *assessor) findSegmentsWithoutWriteQuorum() []LogPlacement {
+// quorum in some scenario, sorted by log. If no node is down or impaired, it examines only the
+// segments with a member that has lost its copies. Status.SegmentsWithoutWriteQuorum calls it once,
+// on first use.
+func (a *assessor) findSegmentsWithoutWriteQuorum() (list []LogPlacement) {
 	allUp := len(a.status.Unresponsive)+len(a.status.Impaired) == 0
-	return a.copies.withoutWriteQuorum(a.status.Scenarios, allUp)
+	lacksQuorum := durability.OncePerPlacement(a.evidence.Durability, func(segment *snapshots.Segment) bool {
+		hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(segment.Placement) }
+		return a.status.Scenarios.Worst(hasQuorum) == sim.No
+	})
+	listed := make(map[LogPlacement]bool)
+	for _, log := range a.copies.logs {
+		for i := range log.Segments {
+			placement := log.Segments[i].Placement
+			needsCheck := placement != nil && (!allUp || placement.MemberCounts.Lost > 0)
+			if !needsCheck {
+				continue
+			}
+			entry := LogPlacement{Log: log.ID, Placement: placement, IsOpen: log.IsOpen(i)}
+			if lacksQuorum(&log.Segments[i]) && !listed[entry] {
+				listed[entry] = true
+				list = append(list, entry)
+			}
+		}
+	}
+	return list
 }
 
 // dataEvidence lists the facts about the data that a capture proves. In the zero value, nothing is
@@ -391,7 +412,7 @@ func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
 	examine := durability.OncePerPlacement(facts.Durability, func(segment *snapshots.Segment) segmentLoss {
 		members = facts.Durability.MembersInto(members, segment)
 		loss := copies.addMembers(segment, members)
-		if !facts.MigratingMetadata {
+		if !copies.allHoldingsKnown && !facts.MigratingMetadata {
 			loss.mayNeedRole = copies.addMembersWithoutRole(segment, members)
 		}
 		return loss
@@ -483,33 +504,4 @@ type LogPlacement struct {
 	Placement *snapshots.Placement
 	// IsOpen is true for the placement of the open segment, and false for that of sealed ones.
 	IsOpen bool
-}
-
-// withoutWriteQuorum returns the segments that have no write quorum in some scenario, sorted by
-// log. allUp means that no node is down or impaired. It then examines only the segments with a
-// member that has lost its copies.
-func (c *logCopies) withoutWriteQuorum(scenarios sim.Scenarios, allUp bool) (list []LogPlacement) {
-	lacksQuorum := make(map[*snapshots.Placement]bool)
-	listed := make(map[LogPlacement]bool)
-	for _, log := range c.logs {
-		for i := range log.Segments {
-			placement := log.Segments[i].Placement
-			if placement == nil {
-				continue
-			}
-			if allUp && placement.MemberCounts.Lost == 0 {
-				continue
-			}
-			if _, known := lacksQuorum[placement]; !known {
-				hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(placement) }
-				lacksQuorum[placement] = scenarios.Worst(hasQuorum) == sim.No
-			}
-			entry := LogPlacement{Log: log.ID, Placement: placement, IsOpen: log.IsOpen(i)}
-			if lacksQuorum[placement] && !listed[entry] {
-				listed[entry] = true
-				list = append(list, entry)
-			}
-		}
-	}
-	return list
 }
