@@ -58,14 +58,19 @@ func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (i
 	if partition.Log == nil || !slices.ContainsFunc(partition.Log.Segments, lostEnough) { // the usual case
 		return ids
 	}
+	var isListed cluster.IDMap[cluster.NodeID, bool]
+	isNew := func(id cluster.NodeID) bool { return !isListed.Get(id) && facts.EffectiveNodes.Class(id).IsAbsent() }
 	for i := range partition.NeededSegments() {
 		segment := &partition.Log.Segments[i]
-		if !lostEnough(*segment) {
+		if !lostEnough(*segment) || !slices.ContainsFunc(segment.Placement.Nodeset, isNew) {
 			continue
 		}
 		mustBeRead := partition.Log.IsOpen(i) || !HasActiveReplica(facts, partition)
 		if mustBeRead && durability.MayHaveNoCopy(segment, facts.Durability.Members(segment)) {
-			ids = append(ids, absentAmong(facts, segment.Placement.Nodeset)...)
+			for _, id := range absentAmong(facts, segment.Placement.Nodeset) {
+				ids = append(ids, id)
+				isListed.Set(id, true)
+			}
 		}
 	}
 	return ids
