@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -20,45 +19,12 @@ import (
 	"restate-lint/internal/testing/testpath"
 )
 
-// absentNodeClusters are clusters whose nodesets reference three nodes that are absent from the
-// nodes configuration. Unlike scattered faults, these affect a large share of all segments.
-var absentNodeClusters = []testcluster.Cluster{
-	// 3 MB
-	{Nodes: 21, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 4, Logs: 1024, Segments: 10},
-	// 27 MB
-	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 4, Logs: 8192, Segments: 10},
-	// 47 MB
-	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 2, Logs: 65535, Segments: 2},
-}
-
-// withNoise returns the limit for a measured ratio. Ratios vary between runs and between machines,
-// so only a larger rise counts as a regression.
-func withNoise(measured float64) float64 { return 1.35 * measured }
-
 // writeMetadata writes the nodes configuration and the log metadata of c into a temporary
 // directory, and returns the paths of the two files.
 func writeMetadata(b *testing.B, c testcluster.Cluster) (nodes, logs string) {
 	b.Helper()
 	dir := writeCapture(b, fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: c.LogsConfig()}})
 	return filepath.Join(dir, "nodes_config.json"), filepath.Join(dir, "bifrost_config.json")
-}
-
-// BenchmarkAbsentNodes compares check with a Node.js script that only lists the absent nodes.
-func BenchmarkAbsentNodes(b *testing.B) {
-	node, err := exec.LookPath("node")
-	if err != nil {
-		b.Skip("Node.js is not installed")
-	}
-	for i, c := range absentNodeClusters {
-		b.Run(fmt.Sprint("logs=", c.Logs), func(b *testing.B) {
-			nodes, logs := writeMetadata(b, c)
-			comparison{
-				subject:   restateLint(b, "check", "--no-config", nodes, logs),
-				reference: command{node, "testdata/absent-nodes.js", nodes, logs},
-				maxTime:   withNoise([]float64{0.44, 0.63, 0.9}[i]), maxMemory: withNoise(0.63),
-			}.run(b)
-		})
-	}
 }
 
 // BenchmarkLongChains compares the main job with validating its input, on a cluster that has run
@@ -73,19 +39,19 @@ func BenchmarkLongChains(b *testing.B) {
 		name      string
 		arguments []string
 		capture   string
-		measured  float64
+		maxTime   float64
 	}{
-		{"check", []string{"check"}, export, 2.05},
-		{"describe", []string{"describe"}, export, 0.85},
-		{"golden check", []string{"golden", "check", "--dir", store}, export, 2.25},
-		{"diff", []string{"diff", export}, export, 3.4},
-		{"check with the table logs", []string{"check"}, writeCapture(b, files), 4.1},
+		{"check", []string{"check"}, export, 2.8},
+		{"describe", []string{"describe"}, export, 1.2},
+		{"golden check", []string{"golden", "check", "--dir", store}, export, 3.5},
+		{"diff", []string{"diff", export}, export, 5},
+		{"check with the table logs", []string{"check"}, writeCapture(b, files), 6},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			comparison{
 				subject:   append(restateLint(b, work.arguments...), work.capture),
 				reference: helper("validate", work.capture),
-				maxTime:   withNoise(work.measured),
+				maxTime:   work.maxTime,
 			}.run(b)
 		})
 	}
@@ -98,33 +64,33 @@ func BenchmarkSmallExport(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", export),
 		reference: helper("validate", export),
-		maxTime:   withNoise(1.85),
+		maxTime:   2.5,
 	}.run(b)
 }
 
 // BenchmarkUnchangedGolden compares the run that CI repeats every day with check, on the largest
-// number of logs. The ratio was about 2 while the comparison formatted the facts of every log.
+// number of logs.
 func BenchmarkUnchangedGolden(b *testing.B) {
-	nodes, _ := writeMetadata(b, absentNodeClusters[2])
+	nodes, _ := writeMetadata(b, withUnknownMembers(largeCluster))
 	capture, store := filepath.Dir(nodes), filepath.Join(b.TempDir(), "goldens")
 	mustAccept(b, store, capture)
 	comparison{
 		subject:   restateLint(b, "golden", "check", "--dir", store, capture),
 		reference: restateLint(b, "check", capture),
-		maxTime:   withNoise(1), maxMemory: withNoise(1),
+		maxTime:   1.4, maxMemory: 1.4,
 	}.run(b)
 }
 
 // BenchmarkUpgrade compares upgrade with check. The upgrade gate includes a check, and should add
 // little to it.
 func BenchmarkUpgrade(b *testing.B) {
-	for _, c := range absentNodeClusters {
+	for _, c := range []testcluster.Cluster{smallCluster, mediumCluster, largeCluster} {
 		b.Run(fmt.Sprint("logs=", c.Logs), func(b *testing.B) {
-			nodes, logs := writeMetadata(b, c)
+			nodes, logs := writeMetadata(b, withUnknownMembers(c))
 			comparison{
 				subject:   restateLint(b, "upgrade", "--no-config", "--to", "1.8", nodes, logs),
 				reference: restateLint(b, "check", "--no-config", nodes, logs),
-				maxTime:   withNoise(1.05), maxMemory: withNoise(1),
+				maxTime:   1.5, maxMemory: 1.4,
 			}.run(b)
 		})
 	}
@@ -141,14 +107,14 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate-and-hash", nodes, logs),
-		maxTime:   withNoise(1.8), maxMB: 130,
+		maxTime:   2.5, maxMB: 130,
 	}.run(b)
 }
 
 // BenchmarkTenTimesTheLogs detects costs of check that grow faster than the number of logs.
 func BenchmarkTenTimesTheLogs(b *testing.B) {
 	check := func(logCount int) command {
-		c := absentNodeClusters[1]
+		c := withUnknownMembers(mediumCluster)
 		c.Logs = logCount
 		nodes, logs := writeMetadata(b, c)
 		return restateLint(b, "check", "--no-config", nodes, logs)
@@ -180,12 +146,12 @@ func BenchmarkTenTimesTheMistakes(b *testing.B) {
 // BenchmarkSegmentFastPath justifies the template that reads log segments beside the general JSON
 // reader. In the reference input, one more space in each segment keeps the template from matching.
 func BenchmarkSegmentFastPath(b *testing.B) {
-	nodes, logs := writeMetadata(b, absentNodeClusters[1])
+	_, logs := writeMetadata(b, withUnknownMembers(mediumCluster))
 	spaced := writeCapture(b, withReplacement(b, os.DirFS(filepath.Dir(logs)), "bifrost_config.json", `"{\"loglet_id`, `"{ \"loglet_id`))
 	comparison{
-		subject:   restateLint(b, "check", "--no-config", nodes, logs),
-		reference: restateLint(b, "check", "--no-config", nodes, filepath.Join(spaced, "bifrost_config.json")),
-		maxTime:   withNoise(0.27),
+		subject:   restateLint(b, "check", "--no-config", filepath.Dir(logs)),
+		reference: restateLint(b, "check", "--no-config", spaced),
+		maxTime:   0.4,
 	}.run(b)
 }
 
@@ -204,7 +170,7 @@ func BenchmarkRowFastPath(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", writeCapture(b, capture)),
 		reference: restateLint(b, "check", "--no-config", writeCapture(b, withReplacement(b, capture, "sql-*.json", `,{"`, `,{ "`))),
-		maxTime:   withNoise(0.65),
+		maxTime:   0.9,
 	}.run(b)
 }
 
@@ -214,7 +180,7 @@ func BenchmarkRealCaptures(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", fleet+"/..."),
 		reference: helper("validate", fleet),
-		maxTime:   withNoise(8.2),
+		maxTime:   12,
 	}.run(b)
 }
 

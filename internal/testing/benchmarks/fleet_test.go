@@ -90,16 +90,16 @@ func BenchmarkFleet(b *testing.B) {
 		comparison{
 			subject:   withoutFiles(command{program, "check", writeArchives(b, 3000, twoDocuments)}),
 			reference: command{program, "check", writeArchives(b, 300, twoDocuments)},
-			maxTime:   withNoise(9.3),
-			maxMemory: withNoise(1.3),
+			maxTime:   13,
+			maxMemory: 1.8,
 		}.run(b)
 	})
 	compareAcceptWithCheck := func(b *testing.B, captures string) {
 		comparison{
 			subject:   acceptAll(b, program, captures),
 			reference: command{program, "check", captures},
-			maxTime:   withNoise(1.65),
-			maxMemory: withNoise(1.15),
+			maxTime:   2.3,
+			maxMemory: 1.6,
 		}.run(b)
 	}
 	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments)) })

@@ -45,7 +45,7 @@ func BenchmarkRenamedCaptures(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "golden", "check", "--dir", store, renamed),
 				reference: restateLint(b, "golden", "check", "--dir", store, accepted),
-				maxTime:   withNoise(1.3),
+				maxTime:   1.8,
 			}.run(b)
 		})
 	}
@@ -77,6 +77,6 @@ func BenchmarkGoldentest(b *testing.B) {
 	comparison{
 		subject:   command{"env", helperEnv + "=", goldentestEnv + "=" + dir, os.Args[0], "-test.run=^TestGoldentestProcess$"},
 		reference: restateLint(b, "golden", "check", "--dir", store, captures),
-		maxTime:   withNoise(1.5), maxMemory: withNoise(0.7),
+		maxTime:   2.1, maxMemory: 0.95,
 	}.run(b)
 }

@@ -87,7 +87,8 @@ func writeCapture(b *testing.B, files fs.FS) string {
 	return dir
 }
 
-// A comparison measures one command relative to another.
+// A comparison measures one command relative to another. Its limits lie about a third above the
+// usual result, because ratios vary between runs and between machines.
 type comparison struct {
 	subject, reference command
 	// prepare, if not nil, runs before each run of the subject, and is not measured.

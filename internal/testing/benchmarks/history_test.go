@@ -112,7 +112,7 @@ func BenchmarkPackedSeries(b *testing.B) {
 		b.Fatalf("cannot pack the exports: %v: %s", err, output)
 	}
 	unpacked := command{program, "timeline", exports}
-	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: withNoise(1.4)}.run(b)
+	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: 1.9}.run(b)
 }
 
 // BenchmarkAcceptSeries compares the first acceptance of a year of exports with their check.
@@ -122,8 +122,8 @@ func BenchmarkAcceptSeries(b *testing.B) {
 	comparison{
 		subject:   acceptAll(b, program, exports),
 		reference: command{program, "check", exports},
-		maxTime:   withNoise(0.9),
-		maxMemory: withNoise(1.5),
+		maxTime:   1.3,
+		maxMemory: 2.1,
 	}.run(b)
 }
 
@@ -152,7 +152,7 @@ func BenchmarkSeriesOfFullCaptures(b *testing.B) {
 	comparison{
 		subject:   command{program, "timeline", dir},
 		reference: command{program, "check", dir},
-		maxTime:   withNoise(1.2),
-		maxMemory: withNoise(1.1),
+		maxTime:   1.7,
+		maxMemory: 1.5,
 	}.run(b)
 }

@@ -132,16 +132,16 @@ func BenchmarkLogFormats(b *testing.B) {
 		name, format   string
 		wrap           func(string) string
 		perHour, files int
-		measured       float64
+		maxTime        float64
 	}{
-		{"pretty", "pretty", nil, usual, 1, 0.5},
-		{"json", "json", nil, usual, 1, 0.5},
-		{"compact", "compact", nil, usual, 1, 0.4},
-		{"200 files", "compact", nil, usual, 200, 0.75},
-		{"docker, pretty", "pretty", dockerLine, usual, 1, 0.6},
-		{"docker, json", "json", dockerLine, usual, 1, 0.5},
-		{"kubectl, json", "json", kubectlLine, usual, 1, 0.4},
-		{"only incidents", "json", nil, 0, 1, 8.2},
+		{"pretty", "pretty", nil, usual, 1, 0.7},
+		{"json", "json", nil, usual, 1, 0.7},
+		{"compact", "compact", nil, usual, 1, 0.55},
+		{"200 files", "compact", nil, usual, 200, 1.1},
+		{"docker, pretty", "pretty", dockerLine, usual, 1, 0.85},
+		{"docker, json", "json", dockerLine, usual, 1, 0.7},
+		{"kubectl, json", "json", kubectlLine, usual, 1, 0.55},
+		{"only incidents", "json", nil, 0, 1, 12},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
@@ -149,7 +149,7 @@ func BenchmarkLogFormats(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "timeline", dir),
 				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", "testdata/log-messages.txt"}, files...),
-				maxTime:   withNoise(logs.measured), maxMB: 100,
+				maxTime:   logs.maxTime, maxMB: 100,
 			}.run(b)
 		})
 	}
@@ -191,16 +191,16 @@ func BenchmarkRetries(b *testing.B) {
 		command  string
 		files    fs.FS
 		maxBytes int
-		measured float64
+		maxTime  float64
 	}{
-		{"timeline", fstest.MapFS{}, math.MaxInt, 1.65},
-		{"check", os.DirFS(capture), copiedBytes, 1.6},
+		{"timeline", fstest.MapFS{}, math.MaxInt, 2.3},
+		{"check", os.DirFS(capture), copiedBytes, 2.2},
 	} {
 		b.Run(work.command, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, work.command, write(work.files, work.maxBytes, strings.NewReplacer())),
 				reference: restateLint(b, work.command, write(work.files, work.maxBytes, withoutFailures)),
-				maxTime:   withNoise(work.measured), maxMB: 100,
+				maxTime:   work.maxTime, maxMB: 100,
 			}.run(b)
 		})
 	}

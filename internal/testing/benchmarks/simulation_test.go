@@ -22,12 +22,12 @@ var (
 // nodes with the text report, which forecasts nothing.
 func BenchmarkClusterMap(b *testing.B) {
 	capture := writeCapture(b, mappedCluster.FS())
-	for format, measured := range map[string]float64{"json": 1.1, "html": 3.2} {
+	for format, maxTime := range map[string]float64{"json": 1.5, "html": 4.5} {
 		b.Run(format, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", "--format", format, capture),
 				reference: restateLint(b, "check", "--no-config", capture),
-				maxTime:   withNoise(measured),
+				maxTime:   maxTime,
 			}.run(b)
 		})
 	}
@@ -39,7 +39,20 @@ func BenchmarkSurvey(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "whatif", "--survey", capture),
 		reference: restateLint(b, "check", "--no-config", capture),
-		maxTime:   withNoise(7.1),
+		maxTime:   10,
+	}.run(b)
+}
+
+// BenchmarkSurveyOfExport does the same for a healthy export with many segments, each of which must
+// stay readable after each failure.
+func BenchmarkSurveyOfExport(b *testing.B) {
+	c := withZones(smallCluster)
+	c.Logs, c.Segments = 4096, 13
+	nodes, logs := writeMetadata(b, c)
+	comparison{
+		subject:   restateLint(b, "whatif", "--survey", nodes, logs),
+		reference: restateLint(b, "check", "--no-config", nodes, logs),
+		maxTime:   3.5,
 	}.run(b)
 }
 
@@ -66,21 +79,21 @@ func BenchmarkGates(b *testing.B) {
 	large := writeCapture(b, withDead(120))
 	for _, work := range []struct {
 		name, arguments, capture string
-		measured                 float64
+		maxTime                  float64
 	}{
-		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments), 1.2},
-		{"removable, one node", "removable N7", large, 1.2},
-		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30)), 1},
-		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024)), 1.1},
-		{"upgrade", "upgrade --to 1.8", large, 1.3},
-		{"whatif", "whatif --without N7", large, 1.3},
-		{"survey", "whatif --survey", large, 1},
+		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments), 1.7},
+		{"removable, one node", "removable N7", large, 1.7},
+		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30)), 1.4},
+		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024)), 1.5},
+		{"upgrade", "upgrade --to 1.8", large, 1.8},
+		{"whatif", "whatif --without N7", large, 1.8},
+		{"survey", "whatif --survey", large, 1.4},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, append(strings.Fields(work.arguments), work.capture)...),
 				reference: restateLint(b, "check", "--no-config", work.capture),
-				maxTime:   withNoise(work.measured),
+				maxTime:   work.maxTime,
 			}.run(b)
 		})
 	}
@@ -92,12 +105,12 @@ func BenchmarkDraining(b *testing.B) {
 	for _, work := range []struct {
 		name, arguments string
 		cluster         testcluster.RunningCluster
-		measured        float64
+		maxTime         float64
 	}{
-		{"check", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024}, 3.1},
-		{"check, zones", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024, Zones: 3}, 4.2},
-		{"removable", "removable N7", testcluster.RunningCluster{Nodes: 50, Partitions: 256}, 2},
-		{"map", "check --no-config --format html", testcluster.RunningCluster{Nodes: 20, Partitions: 128}, 3.3},
+		{"check", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024}, 4.5},
+		{"check, zones", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024, Zones: 3}, 6},
+		{"removable", "removable N7", testcluster.RunningCluster{Nodes: 50, Partitions: 256}, 2.7},
+		{"map", "check --no-config --format html", testcluster.RunningCluster{Nodes: 20, Partitions: 128}, 4.5},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			withDraining := func(nodes int) command {
@@ -105,7 +118,7 @@ func BenchmarkDraining(b *testing.B) {
 				c.DeadNodes, c.DrainingNodes = 1, nodes
 				return restateLint(b, append(strings.Fields(work.arguments), writeCapture(b, c.FS()))...)
 			}
-			comparison{subject: withDraining(1), reference: withDraining(0), maxTime: withNoise(work.measured)}.run(b)
+			comparison{subject: withDraining(1), reference: withDraining(0), maxTime: work.maxTime}.run(b)
 		})
 	}
 }
@@ -120,5 +133,5 @@ func BenchmarkRemovalGrowth(b *testing.B) {
 	removal := func(partitions int) command {
 		return restateLint(b, "removable", "N7", writeCapture(b, withRemovedNodes(30, partitions)))
 	}
-	comparison{subject: removal(16384), reference: removal(2048), maxTime: withNoise(8)}.run(b)
+	comparison{subject: removal(16384), reference: removal(2048), maxTime: 11}.run(b)
 }

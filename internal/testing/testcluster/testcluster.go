@@ -34,6 +34,9 @@ type Cluster struct {
 	// NodesetSize is the number of members per nodeset (default 3). Removed nodes can be members
 	// too.
 	NodesetSize int
+	// BalancedNodesets gives each zone the same share of every nodeset, as Restate does. Otherwise
+	// the loss of a zone may stop some logs. It requires Zones.
+	BalancedNodesets bool
 	// SegmentsPerNodeset is the number of consecutive segments that have the same members (default 1).
 	// As in a real log, each of these segments has a new leader, which is moved to the front of the
 	// nodeset.
@@ -248,9 +251,18 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 
 // randomNodeset returns NodesetSize distinct ids from 1 to maxID.
 func (c Cluster) randomNodeset(random *rand.Rand, maxID int) []int {
-	nodes := random.Perm(maxID)[:c.NodesetSize]
-	for i := range nodes {
-		nodes[i]++
+	var nodes []int
+	perZone := make([]int, c.Zones)
+	for _, i := range random.Perm(maxID) {
+		if c.BalancedNodesets {
+			if perZone[i%c.Zones]*c.Zones >= c.NodesetSize {
+				continue
+			}
+			perZone[i%c.Zones]++
+		}
+		if nodes = append(nodes, i+1); len(nodes) == c.NodesetSize {
+			break
+		}
 	}
 	return nodes
 }

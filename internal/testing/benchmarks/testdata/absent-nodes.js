@@ -1,11 +1,12 @@
-// Lists the nodeset members that are absent from the nodes configuration. This is the script that
-// an operator would write without restate-lint, and the reference of BenchmarkAbsentNodes.
+// Lists the nodeset members that were removed from the nodes configuration, or are unknown to it.
+// This is the script that an operator would write without restate-lint, and the reference of
+// BenchmarkMainJob.
 //
 // usage: node absent-nodes.js nodes_config.json bifrost_config.json
 const { readFileSync } = require("fs");
 
 const [nodesConfig, logsConfig] = process.argv.slice(2).map((path) => JSON.parse(readFileSync(path, "utf8")));
-const registered = new Set(nodesConfig.nodes.map(([id]) => id));
+const registered = new Set(nodesConfig.nodes.filter(([, node]) => node !== "Tombstone").map(([id]) => id));
 const lines = [];
 for (const [log, { chain }] of logsConfig.logs) {
   for (const [, { kind, index, params }] of chain) {
