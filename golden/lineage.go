@@ -4,7 +4,7 @@ import "restate-lint/analyze/statediff"
 
 // Lineages compares each capture of a dated series with the previous one, and detects what Restate
 // itself never does: a lower version of a stored document, a rewound log, a deleted segment, an
-// edited nodeset or a reused node id. A comparison with the golden file can miss these, because
+// edited segment or a reused node id. A comparison with the golden file can miss these, because
 // routine activity does not rewrite the file. For example, the file may record version 5 while two
 // captures have versions 9 and 7.
 //

@@ -272,19 +272,64 @@ func TestDifference_IsOutageOnlyIfObserved(t *testing.T) {
 	}
 }
 
-func TestNodesetEdits_IgnoreOrderAndSealMarkers(t *testing.T) {
+func TestSegmentEdits_IgnoreOrderAndSealMarkers(t *testing.T) {
 	shared := segmentOn(0, 1, 1, 2).Placement
 	before := &snapshots.Log{Segments: []snapshots.Segment{
 		{Index: 0, Placement: shared}, {Index: 1, Placement: shared}, {Index: 1, Kind: snapshots.SealMarker},
 	}}
 	after := &snapshots.Log{Segments: []snapshots.Segment{segmentOn(0, 1, 2, 1), segmentOn(1, 9, 1, 3)}}
 	var got []string
-	for _, change := range nodesetEdits(before, after) {
+	changes := make(factChanges)
+	changes.addSegmentEdits(before, after)
+	for _, change := range changes[factKey{analyze.LogEntity, editedNodesetFact}] {
 		got = append(got, change.After.Text)
 	}
 	if want := []string{"N1 N3"}; !slices.Equal(got, want) {
-		t.Errorf("nodesetEdits() returned the new nodesets %q, want %q", got, want)
+		t.Errorf("addSegmentEdits() added the new nodesets %q, want %q", got, want)
 	}
+}
+
+func TestSegmentEdits_Decisions(t *testing.T) {
+	const replication, sequencer = editedReplicationFact, editedSequencerFact
+	type segment = snapshots.Segment
+	moved := func(s *segment) { s.Sequencer.ID, s.Placement.Replication.Node = 2, 2 }
+	for name, test := range map[string]struct {
+		edit func(was, now *segment)
+		want []string
+	}{
+		"unchanged":                      {func(_, _ *segment) {}, nil},
+		"another replication":            {func(_, now *segment) { now.Placement.Replication.Node = 2 }, []string{replication}},
+		"copies in zones":                {func(_, now *segment) { now.Placement.Replication.Zone = 1 }, []string{replication}},
+		"another sequencer":              {func(_, now *segment) { now.Sequencer.ID = 2 }, []string{sequencer}},
+		"another generation":             {func(_, now *segment) { now.Sequencer.Generation = 2 }, []string{sequencer}},
+		"both":                           {func(_, now *segment) { moved(now) }, []string{replication, sequencer}},
+		"an empty segment was replaced":  {func(_, now *segment) { moved(now); now.Index++ }, nil},
+		"another segment took the index": {func(_, now *segment) { moved(now); now.BaseLSN++ }, nil},
+		"unknown before":                 {func(was, _ *segment) { *was = withoutParameters(*was) }, nil},
+		"unknown afterwards":             {func(_, now *segment) { *now = withoutParameters(*now) }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			was, now := segmentOn(0, 1, 1, 2), segmentOn(0, 1, 1, 2)
+			was.Sequencer = cluster.GenerationalNodeID{ID: 1, Generation: 1}
+			now.Sequencer = was.Sequencer
+			test.edit(&was, &now)
+			changes := make(factChanges)
+			changes.addSegmentEdits(&snapshots.Log{Segments: []segment{was}}, &snapshots.Log{Segments: []segment{now}})
+			d := &Difference{Events: changes.events(nil)}
+			if got := lists.Map(d.Events, func(e Event) string { return e.Fact }); !slices.Equal(got, test.want) {
+				t.Errorf("the events have the facts %q, want %q", got, test.want)
+			}
+			if got, want := d.AltersHistory(), test.want != nil; got != want {
+				t.Errorf("AltersHistory() = %t, want %t", got, want)
+			}
+		})
+	}
+}
+
+// withoutParameters returns s as a golden file records it.
+func withoutParameters(s snapshots.Segment) snapshots.Segment {
+	s.Placement, s.Sequencer = &snapshots.Placement{Nodeset: s.Nodeset()}, cluster.GenerationalNodeID{}
+	return s
 }
 
 func TestDurableState_DropsRoutineFactsAndEntities(t *testing.T) {
