@@ -2,6 +2,7 @@ package golden_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -89,8 +90,48 @@ func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
 	accepted := exampleGolden()
 	accepted.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "[customer] said so"}
 	r.Apply(accepted)
+	if got := r.Unused(); len(got) != 1 {
+		t.Errorf("Unused() after a capture with the text of the placeholder = %v, want the redaction", got)
+	}
+	r.Apply(throughFile(t, accepted))
 	if got := r.Unused(); len(got) != 0 {
 		t.Errorf("Unused() after a golden with the placeholder = %v, want none", got)
+	}
+}
+
+// The column stored is what restate-lint 0.16 wrote for the name, if that must still match the capture.
+func TestRedactions_HideNameThatOverlapsPlaceholder(t *testing.T) {
+	const host = `host\d\.corp\.example`
+	for name, test := range map[string]struct {
+		matchesAndPlaceholders []string
+		name, stored, want     string
+	}{
+		"placeholder begins the name":     {[]string{host, "host"}, "host1.corp.example", "host1.corp.example", "host"},
+		"placeholder of one letter":       {[]string{host, "h"}, "host1.corp.example", "host1.corp.example", "h"},
+		"placeholder ends in the name":    {[]string{host, "my-h"}, "my-host1.corp.example", "my-host1.corp.example", "my-h"},
+		"placeholder inside the name":     {[]string{host, "corp"}, "host1.corp.example", "corp", "corp"},
+		"anchored pattern":                {[]string{"^" + host + "$", "host"}, "host1.corp.example", "host1.corp.example", "host"},
+		"several names":                   {[]string{`db\d`, "db"}, "db1,db2", "db1,db2", "db,db"},
+		"placeholder of another":          {[]string{host, "[x]", "acme", "host"}, "host1.corp.example", "host1.corp.example", "[x]"},
+		"a later pattern matches a part":  {[]string{host, "host", "example", "[x]"}, "host1.corp.example", "", "host"},
+		"the rest of the name matches":    {[]string{`\w+\.corp`, "host"}, "host1.corp", "hosthost", "hosthost"},
+		"pattern matches the placeholder": {[]string{`host\d`, "host0"}, "host1", "host0", "host0"},
+		"match around a placeholder":      {[]string{"acme", "[a]", ".+", "[b]"}, "acme-1", "[a][b]", "[a][b]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var list []golden.Redaction
+			for pair := range slices.Chunk(test.matchesAndPlaceholders, 2) {
+				list = append(list, golden.Redaction{Match: pair[0], Placeholder: pair[1]})
+			}
+			r := mustDecodeRedactions(t, list...)
+			for _, text := range []string{test.name, cmp.Or(test.stored, test.name), test.want} {
+				g := exampleGolden()
+				g.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: text}
+				if got := r.Apply(g).Facts[analyze.WholeCluster]["name"].Text; got != test.want {
+					t.Errorf("Apply(%q) = %q, want %q", text, got, test.want)
+				}
+			}
+		})
 	}
 }
 
@@ -248,7 +289,7 @@ func TestDecodeRedactions_KeepsNumbersVerbatim(t *testing.T) {
 // pattern matches a placeholder. The redacted report keeps all findings, and matches its own file.
 func TestRedactions_ApplyIsIdempotentAndLosesNoFinding(t *testing.T) {
 	matches := rapid.SampledFrom([]string{"n", "e+", `\d`, "[a-z]+", `\w+`, ".+", "na", "g/4", `"`})
-	placeholders := rapid.SampledFrom([]string{"[name]", "[node name]", "[n]", "[entry 1]"})
+	placeholders := rapid.SampledFrom([]string{"[name]", "[node name]", "[n]", "[entry 1]", "n", "node"})
 	property.Check(t, func(t *rapid.T) {
 		r := mustDecodeRedactions(t, rapid.SliceOfN(rapid.Custom(func(t *rapid.T) golden.Redaction {
 			return golden.Redaction{Match: matches.Draw(t, "match"), Placeholder: placeholders.Draw(t, "placeholder")}

@@ -76,6 +76,17 @@ func (s Store) withoutThoseOfOtherFiles(unused Redactions, comparisons []*Compar
 	return unused
 }
 
+// notePlaceholdersIn records which redactions have their placeholder in the given golden file.
+func (r Redactions) notePlaceholdersIn(file *Golden) {
+	for _, text := range slotsOf(file) {
+		for _, redaction := range r {
+			if strings.Contains(text, redaction.Placeholder) {
+				redaction.isInFile.Store(true)
+			}
+		}
+	}
+}
+
 // unused returns the redactions that have matched nothing so far. A redaction whose placeholder is
 // in a golden file is not returned, since the capture may be less complete than the file. The
 // exception is a placeholder that it shares with a redaction that has matched.

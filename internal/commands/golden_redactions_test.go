@@ -84,6 +84,46 @@ func TestGolden_NeverShowsRedactedNames(t *testing.T) {
 	}
 }
 
+// A placeholder may be the beginning of the names. Neither a new golden file nor one that still has
+// the names reveals them.
+func TestGolden_HidesNamesThatBeginWithPlaceholder(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	export := func(t *testing.T, from twoDocuments) {
+		nodes := regexp.MustCompile(`"n(\d)"`).ReplaceAllString(from[nodesFile], `"db$1.corp.example"`)
+		twoDocuments{nodesFile: nodes, logsFile: from[logsFile]}.writeTo(t, "captures/a")
+	}
+	redact := func(t *testing.T, match string) {
+		content := []byte("redactions: [{match: '" + match + "', placeholder: db, reason: r}]")
+		if err := errors.Join(os.MkdirAll("goldens", 0o700), os.WriteFile("goldens/redactions.yaml", content, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, hasOldFile := range map[string]bool{"new file": false, "file with the names": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			export(t, healthy)
+			if hasOldFile {
+				mustExit(t, "golden accept", 0)
+			} else {
+				redact(t, `db\d\.crop\.example`)
+				mustNotWrite(t, "golden accept", 2)
+			}
+			redact(t, `db\d\.corp\.example`)
+			shown := mustExit(t, "golden accept", 0) + mustExit(t, "golden check", 0)
+			export(t, removed)
+			for _, format := range []string{"text", "json", "markdown", "github", "junit"} {
+				shown += mustExit(t, "golden check --all --format "+format, 1)
+			}
+			for _, content := range readGoldens(t) {
+				shown += content
+			}
+			if name := regexp.MustCompile(`.*(db\d|\d\.corp).*`).FindString(shown); name != "" {
+				t.Errorf("the output or the golden file has a name: %s", name)
+			}
+		})
+	}
+}
+
 // A prohibition names the nodes whose disks to keep. It has their placeholders or, if names are
 // withheld, only their ids.
 func TestGolden_RedactsProhibitionAndRepair(t *testing.T) {
