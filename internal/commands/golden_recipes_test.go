@@ -53,10 +53,10 @@ func ciRecipe(t *testing.T, heading string) string {
 	return match[1]
 }
 
+const commit = "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm export"
+
 func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 	testpath.RequireTool(t, "git")
-	testpath.RequireTool(t, "jq")
-	const commit = "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm export"
 	edits := testcapture.Extract(t, "testdata/members.tar.gz")
 	edited := func(name string) string { return filepath.Join(edits, name, "prod") }
 	removal := func(step string) string {
@@ -82,7 +82,7 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 		"reused id":        {edited("reused-id/before"), edited("reused-id/after"), 1},
 		"lifted data-loss": {edited("emptied-server/before"), edited("emptied-server/after"), 1},
 		"another cluster":  {edited("other-cluster/before"), edited("other-cluster/after"), 1},
-		"failed export":    {removal("0-before"), emptyExport, 1},
+		"failed export":    {removal("0-before"), emptyExport, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			repository := ciRepository{t, t.TempDir()}
@@ -92,6 +92,30 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 			// A scheduled run has no base on GitHub, and one of zeros on GitLab.
 			for _, base := range []string{"HEAD~2", "", strings.Repeat("0", 40)} {
 				repository.expectExit("BASE="+base+"\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+			}
+		})
+	}
+}
+
+func TestCIGuide_DiffGatePassesFirstExportAndSuppressedError(t *testing.T) {
+	testpath.RequireTool(t, "git")
+	recipe := "\n" + ciRecipe(t, "Comparing consecutive exports")
+	removal := testpath.Module("snapshots/examples/removed-node")
+	for name, earlier := range map[string]string{"first commit": "true", "later commit": "echo > notes && " + commit} {
+		t.Run(name, func(t *testing.T) {
+			repository := ciRepository{t, t.TempDir()}
+			repository.expectExit(earlier, 0)
+			repository.replaceExport(filepath.Join(removal, "before"), commit)
+			repository.expectExit("BASE="+recipe, 0)
+
+			repository.replaceExport(filepath.Join(removal, "after"), commit)
+			repository.expectExit("BASE="+recipe, 1)
+			// In a shallow clone, the newest export seems to be the first.
+			repository.expectExit(`git clone -q --depth 1 "file://$PWD" "$TMPDIR/clone" && cd "$TMPDIR/clone" || exit 9`+
+				"\nBASE="+recipe, 1)
+			for capture, wantExit := range map[string]int{"prod": 0, "staging": 1} {
+				repository.expectExit(`echo "{version: 1, suppressions: [{rule: nodeset-removed-node, reason: r, capture: `+
+					capture+`}]}" > .restate-lint.yaml`+"\nBASE="+recipe, wantExit)
 			}
 		})
 	}

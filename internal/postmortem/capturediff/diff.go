@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/postmortem/describe"
 	"restate-lint/snapshots/text"
@@ -30,6 +31,9 @@ type Diff struct {
 	// Services are the services registered in the later capture.
 	Services []describe.Service `json:"services,omitzero"`
 	*statediff.Difference
+	// OnlyNew fails if something got worse, and otherwise passes. It is zero unless the user has asked
+	// for that decision. The caller sets it.
+	OnlyNew outcome.Outcome `json:"-"`
 }
 
 // NewDiff compares the check results of two captures. version is the version of restate-lint, for

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
@@ -17,7 +18,7 @@ import (
 // Printable formats the changes to a cluster between two captures.
 func Printable(diff *Diff) page.Answer {
 	a := page.NewAnswer(diff, addDiff).WithJSON(func() any { return diffJSON(diff) })
-	a.SkipComment = !diff.HasChanges() && diff.Unchecked == nil
+	a.SkipComment = !diff.HasChanges() && diff.Unchecked == nil && diff.OnlyNew.State != outcome.Failed
 	return a
 }
 
@@ -38,9 +39,14 @@ func addDiff(p *page.Page, diff *Diff) {
 	diff.removeRedundantEvents()
 	statediff.AddDifference(p, diff.Difference)
 	statediff.AddPlanPointer(p, diff.Difference)
-	if !hasChanges {
+	switch {
+	case diff.OnlyNew.State == outcome.Failed:
+		p.AddParagraph("Something got worse, or may have: ", diff.OnlyNew.Reason, ".").IsHeadline = true
+	case !hasChanges:
 		p.AddParagraph(diff.describeNoChange()).IsHeadline = true
 		addOlderDeployments(p, diff.Services)
+	case diff.OnlyNew.State == outcome.Passed && diff.Unchecked == nil:
+		p.AddParagraph("Nothing got worse, apart from any notes and suppressed findings.").IsHeadline = true
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/testpath"
@@ -18,7 +20,8 @@ import (
 
 // A realExport is the nodes configuration and the log metadata of a real capture.
 type realExport struct {
-	name string
+	name   string
+	result *analyze.Result
 	// state is what diff compares, and report what golden check compares.
 	state  *statediff.State
 	report *golden.Golden
@@ -65,12 +68,15 @@ func realExports(t *testing.T) (exports []realExport) {
 		if report := golden.FromResult(result); report.Unchecked == nil {
 			file := report.Encode()
 			exports = append(exports, realExport{
-				capture.Name, statediff.StateOf(result), report, decode(file), decode(linesOfVersion8.ReplaceAll(file, nil)),
+				capture.Name, result, statediff.StateOf(result), report,
+				decode(file), decode(linesOfVersion8.ReplaceAll(file, nil)),
 			})
 		}
 	}
 	return exports
 }
+
+func clusterOf(e realExport) string { return cmp.Or(e.state.Stamp().Fingerprint, e.state.Stamp().Name) }
 
 // For any two exports of one cluster, in either order: if diff reports a restore, a deleted segment
 // or a new error, then accepting the first and checking the second fails, even with --only new, and
@@ -80,7 +86,6 @@ func TestGoldenFiles_NoticeWhatDiffReports(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	t.Parallel()
-	clusterOf := func(e realExport) string { return cmp.Or(e.state.Stamp().Fingerprint, e.state.Stamp().Name) }
 	pairs, rewinds := 0, 0
 	for _, exports := range lists.GroupBy(realExports(t), clusterOf) {
 		for _, before := range exports {
@@ -115,4 +120,78 @@ func TestGoldenFiles_NoticeWhatDiffReports(t *testing.T) {
 	if pairs < 5000 || rewinds < 100 {
 		t.Errorf("compared %d pairs with %d rewinds, want at least 5000 and 100", pairs, rewinds)
 	}
+}
+
+// routineFacts maps the facts that change in a healthy cluster to the activity that changes them.
+var routineFacts = map[string]string{
+	"state": "seal", "segment": "seal", "nodes": "seal", "head lsn": "trim", statediff.GenerationFact: "restart",
+}
+
+// For any two exports of one cluster, in either order, "diff --only new" fails if its report has a
+// restore, an edit, or a new error or warning. It passes if the report has only seals, trims and
+// restarts. "golden check --only new" agrees, unless a replication or a sequencer was edited.
+func TestDiffOnlyNew_FailsOnHarmAndPassesRoutine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	t.Parallel()
+	fails := func(d *golden.Difference) bool { d.ApplyFilter(golden.OnlyNew); return d.HasChanges() }
+	seen := make(map[string]int)
+	for _, exports := range lists.GroupBy(realExports(t), clusterOf) {
+		for _, before := range exports {
+			for _, after := range exports {
+				pair := "from " + before.name + " to " + after.name
+				diff := statediff.Compare(before.state, after.state)
+				got := fails(golden.CompareResults(before.result, after.result, nil))
+				harms, activities := harmsIn(diff), routineIn(diff)
+				if len(harms) > 0 && !got {
+					t.Errorf("%s: passes, want it to fail for %q", pair, harms)
+				} else if len(harms) == 0 && len(activities) > 0 && got {
+					t.Errorf("%s: fails, want it to pass %q", pair, activities)
+				}
+				for _, kind := range slices.Concat(harms, activities) {
+					seen[kind]++
+				}
+				d, err := golden.Compare(before.file, after.report)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if want := fails(d) || diff.EditsSegments() && !diff.MembersChanged(); got != want {
+					t.Errorf("%s: fails: %t, want %t as with a golden file", pair, got, want)
+				}
+			}
+		}
+	}
+	t.Log(seen)
+	for _, kind := range []string{"restore", "edit", "error", "warning", "seal", "trim", "restart"} {
+		if seen[kind] < 10 {
+			t.Errorf("%d pairs have a change of the kind %q, want at least 10", seen[kind], kind)
+		}
+	}
+}
+
+func harmsIn(diff *statediff.Difference) (harms []string) {
+	if diff.Has(statediff.OlderInStore) || !diff.Rewind.IsZero() {
+		harms = append(harms, "restore")
+	}
+	if diff.EditsSegments() {
+		harms = append(harms, "edit")
+	}
+	for _, change := range diff.Findings {
+		isNew := change.IsRegression() || change.Kind == statediff.FindingNewlyVisible
+		if isNew && change.Severity > lint.Note {
+			harms = append(harms, change.Severity.String())
+		}
+	}
+	return lists.SortedUnion(harms)
+}
+
+// routineIn returns the routine activities in diff, or nil if anything else has changed.
+func routineIn(diff *statediff.Difference) []string {
+	activities := lists.Map(diff.Events, func(e statediff.Event) string { return routineFacts[e.Fact] })
+	hasOtherChanges := len(diff.Findings)+len(diff.ReplacedNodes)+len(diff.NoLongerCaptured) > 0
+	if hasOtherChanges || diff.IsDiscontinuous() || slices.Contains(activities, "") {
+		return nil
+	}
+	return lists.SortedUnion(activities)
 }
