@@ -1,4 +1,4 @@
-// Package redact anonymizes a capture so that it can be shared.
+// Package redact anonymizes a capture, or a series of captures and server logs, for sharing.
 // It implements the redact command.
 //
 // An allowlist, places.txt, specifies which values are kept in which fields. Everything else is
@@ -15,5 +15,5 @@
 //   - settings.go, variables.go and manifests.go: the configuration of servers.
 //
 // It takes its rules from allowlist.go and its replacements from pseudonyms.go. verify.go then checks
-// the original and the copy, and compares the reports.
+// the original and the copy, and compares the reports. series.go repeats all that for many captures.
 package redact

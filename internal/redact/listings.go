@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -99,4 +101,25 @@ func (r *rewriter) nameOfCopy(name string) string {
 		return path.Join(path.Dir(r.replaceFileName(manifest)), r.replacePath(relative))
 	}
 	return r.replaceFileName(name)
+}
+
+// learnRotation records which of the files of a capture may be the rotated logs of one server.
+func (r *rewriter) learnRotation(files []load.File) {
+	r.filesByServer = make(map[string]int)
+	for _, file := range files {
+		r.filesByServer[serverlog.ServerPath(file.Name)]++
+	}
+}
+
+// serverPrefixPattern matches the prefix that nameOfLog adds.
+var serverPrefixPattern = text.LazyRegexp(`\bserver\d{6}\.`)
+
+// nameOfLog is nameOfCopy for a server log. Readers recognize the files of one server by the
+// beginning of their names, so these get a common prefix.
+func (r *rewriter) nameOfLog(name string) string {
+	dir, file := path.Split(r.nameOfCopy(name))
+	if server := serverlog.ServerPath(name); r.filesByServer[server] > 1 {
+		file = r.pseudonym("server", server+".*") + "." + file
+	}
+	return dir + file
 }

@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -18,10 +19,20 @@ import (
 type Capture struct {
 	// Files are sorted by name.
 	Files []load.File
+	Summary
+
+	// logs are the names that the server logs among Files have in the original.
+	logs []string
+}
+
+// A Summary says how a redacted copy differs from its original.
+type Summary struct {
 	// OmittedFields counts the fields that were dropped because the allowlist lacks them. Stores
 	// counts the databases that were replaced by their documents.
 	OmittedFields, Stores int
-	// HasSameSteps is false if the report on the redacted capture advises other actions.
+	// OmitsHistory is true if those databases have earlier values, which a timeline would show.
+	OmitsHistory bool
+	// HasSameSteps is false if the report on a redacted capture advises other actions.
 	HasSameSteps bool
 	// Originals maps each pseudonym to the string that it replaces. It must not be shared.
 	Originals map[string]string
@@ -44,21 +55,30 @@ func New(original load.CaptureRef, producer string, keep ...string) (*Capture, e
 	if err != nil {
 		return nil, err
 	}
-	files, stores, err := load.Extract(original)
+	return newPseudonymizer().redact(original, capture, producer, keep)
+}
+
+// redact implements New, with the pseudonyms of p. capture is the result of reading original.
+func (p *pseudonymizer) redact(
+	original load.CaptureRef, capture *evidence.Capture, producer string, keep []string,
+) (*Capture, error) {
+	files, storeCount, err := load.Extract(original)
 	if err != nil {
 		return nil, err
 	}
 	named := original.NamedFiles()
 	notice := func(namedFiles []string) load.File { return original.RedactionNotice(producer, namedFiles) }
-	redactor := &rewriter{pseudonymizer: newPseudonymizer(), notice: notice, namedFiles: named}
-	redacted := &Capture{Stores: stores, Originals: redactor.originals}
+	twin := &rewriter{pseudonymizer: p.beginCapture(), notice: notice, namedFiles: named}
+	redactor := &rewriter{pseudonymizer: p, notice: notice, namedFiles: named}
+	hasHistory := slices.ContainsFunc(capture.Stores, func(s *stores.Store) bool { return len(s.History) > 0 })
+	redacted := &Capture{Summary: Summary{Stores: storeCount, OmitsHistory: hasHistory, Originals: p.originals}}
 	if redacted.Files, err = redactor.redactCapture(capture, files, keep); err != nil {
 		return nil, err
 	}
-	redacted.OmittedFields = redactor.omittedFields
+	redacted.OmittedFields, redacted.logs = redactor.omittedFields, redactor.logs
 
 	// verifySameReport explains the second copy.
-	twin := &rewriter{pseudonymizer: redactor.inOrder(), notice: notice, namedFiles: named}
+	twin.ranks = p.rankUsed()
 	twinFiles, err := twin.redactCapture(capture, files, keep)
 	if err != nil {
 		return nil, err
@@ -81,6 +101,9 @@ func wayOn(capture *evidence.Capture) string {
 func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, keep []string) ([]load.File, error) {
 	r.learnNames(capture, keep)
 	r.learnContainers(capture.Configs)
+	if capture.Record == nil { // which would list the logs under other names
+		r.learnRotation(files)
+	}
 	r.keepsTables = capture.HasPastedEvidence()
 	for _, gap := range capture.Gaps {
 		if gap.IsLostOutput {
@@ -120,38 +143,33 @@ func (r *rewriter) redactCapture(capture *evidence.Capture, files []load.File, k
 	return redacted, nil
 }
 
-// IsRedacted reports whether path is a capture that this package has written.
-func IsRedacted(path string) bool {
-	found, err := load.Loader{}.FindOne(path)
-	return err == nil && slices.Contains(found.Files, load.RedactionNoticeFile)
-}
-
 // learnNames records the kind of each cluster, node, host, service and handler name in capture, and
 // marks the names of the kinds in keep as kept.
 func (p *pseudonymizer) learnNames(capture *evidence.Capture, keep []string) {
-	record := func(kind, keepKind string, names ...string) {
-		for _, name := range names {
-			p.kinds[name] = kind
-			if slices.Contains(keep, keepKind) {
-				p.kept[name] = true
-			}
-		}
-	}
-	record("cluster", "", string(capture.ClusterName()))
+	keepsNodes, keepsServices := slices.Contains(keep, KeepNodes), slices.Contains(keep, KeepServices)
+	p.learn("cluster", false, string(capture.ClusterName()))
 	if used := capture.EffectiveMetadata(); used.Nodes != nil {
 		for node := range used.Nodes.All() {
 			if address, err := url.Parse(string(node.Address)); err == nil {
-				record("host", KeepNodes, address.Hostname())
+				p.learn("host", keepsNodes, address.Hostname())
 			}
-			record("node", KeepNodes, string(node.Name))
+			p.learn("node", keepsNodes, string(node.Name))
 		}
 	}
 	for _, service := range capture.Registry.Services() {
-		record("service", KeepServices, string(service.Name))
+		p.learn("service", keepsServices, string(service.Name))
 		for _, deployment := range service.Deployments {
 			for _, handler := range deployment.Handlers {
-				record("handler", KeepServices, string(handler))
+				p.learn("handler", keepsServices, string(handler))
 			}
 		}
+	}
+}
+
+// learn records the kind of a name, and marks the name as kept if isKept is set.
+func (p *pseudonymizer) learn(kind string, isKept bool, name string) {
+	p.kinds[name] = kind
+	if isKept {
+		p.kept[name] = true
 	}
 }

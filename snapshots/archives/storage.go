@@ -29,7 +29,7 @@ const (
 // members in memory, and the rest in one temporary file in os.TempDir.
 //
 // Only the user can read that file, and it cannot outlive the process, even if that is killed; see
-// createTemporaryFile. The extraction limits of the archives bound its size.
+// CreateTemporaryFile. The extraction limits of the archives bound its size.
 //
 // The zero value is empty. A storage is safe for concurrent use.
 type storage struct {
@@ -65,7 +65,7 @@ func (s *storage) add(source io.Reader) (content, error) {
 		return s.keepInMemory(append([]byte{}, buffer.Bytes()...)), err
 	}
 	if s.file == nil && s.fileErr == nil {
-		s.file, s.fileErr = createTemporaryFile()
+		s.file, s.fileErr = CreateTemporaryFile()
 	}
 	if s.file != nil {
 		return s.appendToFile(buffer, source)

@@ -4,9 +4,9 @@ package archives
 
 import "os"
 
-// createTemporaryFile creates a file with mode 0600 and removes its name at once, before anything
+// CreateTemporaryFile creates a file with mode 0600 and removes its name at once, before anything
 // is written. The operating system frees it when it is closed or the process exits.
-func createTemporaryFile() (*os.File, error) {
+func CreateTemporaryFile() (*os.File, error) {
 	f, err := os.CreateTemp("", "restate-lint-")
 	if err != nil {
 		return nil, err

@@ -9,9 +9,9 @@ import (
 // deleteOnClose is FILE_FLAG_DELETE_ON_CLOSE, which os.OpenFile passes to CreateFile.
 const deleteOnClose = 0x04000000
 
-// createTemporaryFile creates a file in the user's temporary directory. Windows deletes it when it
+// CreateTemporaryFile creates a file in the user's temporary directory. Windows deletes it when it
 // is closed or the process exits.
-func createTemporaryFile() (*os.File, error) {
+func CreateTemporaryFile() (*os.File, error) {
 	name := filepath.Join(os.TempDir(), "restate-lint-"+rand.Text())
 	return os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL|deleteOnClose, 0o600)
 }

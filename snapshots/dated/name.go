@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text"
 )
 
@@ -21,6 +22,21 @@ type Name struct {
 	Precision time.Duration
 	// HasZone is true if the name states its time zone, as an offset or as "Z".
 	HasZone bool
+}
+
+// layouts has the layout of a date for each Name.Precision.
+var layouts = map[time.Duration]string{
+	24 * time.Hour: "20060102", time.Hour: "20060102T15", time.Minute: "20060102T1504", time.Second: "20060102T150405",
+}
+
+// Date returns a text such as "20261230T101504Z", from which Parse reads the time, the precision
+// and HasZone of n.
+func (n Name) Date() string {
+	at := n.Time
+	if at.Truncate(n.Precision).Equal(at) { // otherwise UTC has no such hour, as for "10+05:30"
+		at = at.UTC()
+	}
+	return at.Format(layouts[n.Precision] + wording.If(n.HasZone, "Z07:00"))
 }
 
 // The parts of a date.

@@ -16,6 +16,7 @@ import (
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A Loader holds the options for finding and reading captures. The zero value is ready to use.
@@ -38,6 +39,9 @@ type Loader struct {
 	// capture is also among the results of the search, under a longer name if its name turns out not
 	// to be unique.
 	OnUnpacked func(CaptureRef)
+	// OnLog, if not nil, receives each file with server logs that Collect finds, together with those
+	// logs. Collect then neither keeps nor returns them.
+	OnLog func(LogFile, []*serverlog.Log)
 	// OnTestdata, if not nil, is called for each directory named testdata that a search skips,
 	// possibly more than once. dir begins with the path argument as the user gave it.
 	OnTestdata func(dir string)

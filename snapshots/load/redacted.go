@@ -3,6 +3,7 @@ package load
 import (
 	"io/fs"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +13,25 @@ import (
 
 // RedactionNoticeFile marks a folder as the redacted copy of one capture, whatever else it contains.
 const RedactionNoticeFile = "redacted.txt"
+
+// seriesNoticeFile marks an archive as the redacted copy of several captures, or of server logs.
+const seriesNoticeFile = "redacted-series.txt"
+
+// SeriesNotice returns the notice for the top of an archive with a series that the program producer
+// has redacted.
+func SeriesNotice(producer string) File {
+	return File{seriesNoticeFile, []byte(producer + " replaced the names and texts in these captures and logs.\n")}
+}
+
+// IsRedacted reports whether file is a redacted copy of a capture or of a series.
+func IsRedacted(file string) bool {
+	if loc, _, err := (Loader{}).newFinder().locate(filepath.Join(file, seriesNoticeFile)); err == nil {
+		releaseArchives(loc.fsys)
+		return true
+	}
+	found, err := Loader{}.FindOne(file)
+	return err == nil && slices.Contains(found.Files, RedactionNoticeFile)
+}
 
 const (
 	// noticeSentence ends the first line of a notice, after the name of the program.

@@ -105,7 +105,8 @@ func (s *search) visit(dir *folder, isInCapture bool) []*candidate {
 	}
 	found := s.combine(dir, own, below)
 	// The only capture in an archive is named after the archive, not after its top-level directory.
-	if dir.isArchive && len(found) == 1 {
+	// In a redacted series, only that directory has the date of the capture.
+	if dir.isArchive && len(found) == 1 && len(s.filesNamed(dir, seriesNoticeFile)) == 0 {
 		found[0].loc.namePath = dir.namePath
 	}
 	return found

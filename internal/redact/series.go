@@ -1,0 +1,156 @@
+package redact
+
+import (
+	"archive/tar"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"slices"
+
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/safefile"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
+)
+
+// A Series redacts many captures and server logs with one set of pseudonyms, so that a timeline of
+// the copy tells the same story. It holds only one capture or log in memory at a time.
+//
+// Call AddLog and Learn for all input before Write: whether a name is kept, and the form of its
+// pseudonym, may depend on a later capture than the first that mentions the name.
+type Series struct {
+	producer string
+	keep     []string
+	names    *pseudonymizer
+	logs     []load.LogFile
+}
+
+// NewSeries returns an empty series. The arguments are those of New.
+func NewSeries(producer string, keep ...string) *Series {
+	return &Series{producer: producer, keep: keep, names: newPseudonymizer()}
+}
+
+// AddLog adds a file with server logs, in or outside a capture. It is meant for load.Loader.OnLog.
+func (s *Series) AddLog(file load.LogFile, logs []*serverlog.Log) {
+	s.logs = append(s.logs, file)
+	keepsNodes := slices.Contains(s.keep, KeepNodes)
+	for _, log := range serverlog.Merge(logs) {
+		for _, process := range log.Processes {
+			host, _, _ := net.SplitHostPort(process.AdvertisedAddress) // empty if unknown
+			s.names.learn("cluster", false, process.Cluster)
+			s.names.learn("host", keepsNodes, host)
+			s.names.learn("node", keepsNodes, process.Name)
+		}
+	}
+}
+
+// HasLooseLogs reports whether a server log lies outside all captures.
+func (s *Series) HasLooseLogs() bool {
+	return slices.ContainsFunc(s.logs, func(file load.LogFile) bool { return !file.IsInCapture })
+}
+
+// Learn records the names in a capture that will be passed to Write.
+func (s *Series) Learn(capture *evidence.Capture) {
+	s.names.learnNames(capture, s.keep)
+	(&rewriter{pseudonymizer: s.names}).learnContainers(capture.Configs)
+}
+
+var (
+	// failedExport takes the place of a capture that cannot be read.
+	failedExport = []load.File{{Name: "bifrost_config.json"}, {Name: "nodes_config.json"}}
+	// cutOffArchive takes the place of any other input that cannot be read. It is the beginning of a gzip file.
+	cutOffArchive = []byte{0x1f, 0x8b, 8, 0}
+)
+
+// Write writes the copy to w, as a tar archive. It verifies each capture as New does, releases it,
+// and reports the number of finished captures to progress. After an error, what was written must not
+// be shared.
+//
+// unreadable has the names of the other inputs that could not be read. Only their dates are used. Like
+// an unreadable capture, each is unreadable in the copy too.
+func (s *Series) Write(
+	w io.Writer, captures []load.CaptureRef, unreadable []string, progress func(done int),
+) (Summary, error) {
+	summary := Summary{HasSameSteps: true, Originals: s.names.originals}
+	archive := tar.NewWriter(w)
+	if err := addToTar(archive, "", load.SeriesNotice(s.producer)); err != nil {
+		return summary, err
+	}
+	// A timeline orders undated captures by their arguments, and the copy has only one.
+	byArgument := func(a, b load.CaptureRef) int { return cmp.Compare(a.Argument, b.Argument) }
+	captures = slices.SortedStableFunc(slices.Values(captures), byArgument)
+	names := lists.Map(captures, func(c load.CaptureRef) string { return c.Name })
+	folders := capturePaths(append(names, unreadable...))
+	isCopied, hasContent := make(map[string]bool), len(s.logs) > 0
+	for i, original := range captures {
+		redacted, err := s.redactCapture(original)
+		if err != nil {
+			return summary, fmt.Errorf("%v: %w", text.Untrusted(original.Name), err)
+		}
+		files := failedExport
+		if redacted != nil {
+			files, hasContent = redacted.Files, true
+			summary.add(redacted.Summary)
+			for _, name := range redacted.logs {
+				isCopied[original.FileID(name)] = true
+			}
+		}
+		if err := addToTar(archive, folders[i], files...); err != nil {
+			return summary, err
+		}
+		summary.Originals[folders[i]] = original.Name
+		progress(i + 1)
+	}
+	if !hasContent {
+		return summary, errors.New("no capture can be read; run `restate-lint timeline` on them to see why")
+	}
+	for _, folder := range folders[len(captures):] {
+		if err := addToTar(archive, "", load.File{Name: folder + ".tar.gz", Content: cutOffArchive}); err != nil {
+			return summary, err
+		}
+	}
+	err := s.writeLogs(archive, lists.Filter(s.logs, func(file load.LogFile) bool { return !isCopied[file.ID()] }))
+	return summary, cmp.Or(err, archive.Close())
+}
+
+// redactCapture redacts and releases one capture. It returns nil and no error if that is unreadable.
+func (s *Series) redactCapture(original load.CaptureRef) (*Capture, error) {
+	defer original.Release()
+	capture, err := load.Read(original)
+	if err != nil {
+		return nil, nil //nolint:nilerr // a failed export is a part of the history
+	}
+	return s.names.redact(original, capture, s.producer, s.keep)
+}
+
+// add includes the summary of a further capture in s.
+func (s *Summary) add(other Summary) {
+	s.OmittedFields += other.OmittedFields
+	s.Stores += other.Stores
+	s.OmitsHistory = s.OmitsHistory || other.OmitsHistory
+	s.HasSameSteps = s.HasSameSteps && other.HasSameSteps
+}
+
+// writeLogs redacts the given files, which belong to no copied capture, and adds them to archive.
+func (s *Series) writeLogs(archive *tar.Writer, files []load.LogFile) error {
+	paths := logPaths(files)
+	for i, source := range load.OpenLogs(files) {
+		// A timeline reads logs of any size, so maxWork does not apply. It also uses what precedes an
+		// error, which the search has reported.
+		logs, _ := serverlog.Read(source)
+		content, err := (&rewriter{pseudonymizer: s.names, work: math.MinInt}).redactLog(source, logs)
+		if err != nil && len(content) == 0 {
+			return fmt.Errorf("%v: %w", text.Untrusted(files[i].Name), safefile.StripPath(err))
+		}
+		if err := addToTar(archive, "", load.File{Name: paths[i], Content: content}); err != nil {
+			return err
+		}
+		s.names.originals[paths[i]] = files[i].Name
+	}
+	return nil
+}
