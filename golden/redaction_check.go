@@ -78,7 +78,7 @@ func (s Store) withoutThoseOfOtherFiles(unused Redactions, comparisons []*Compar
 
 // notePlaceholdersIn records which redactions have their placeholder in the given golden file.
 func (r Redactions) notePlaceholdersIn(file *Golden) {
-	for _, text := range slotsOf(file) {
+	for _, text := range slices.AppendSeq(slices.Clone(file.tracingURLs), maps.Values(slotsOf(file))) {
 		for _, redaction := range r {
 			if strings.Contains(text, redaction.Placeholder) {
 				redaction.isInFile.Store(true)
