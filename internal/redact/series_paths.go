@@ -58,7 +58,8 @@ func logPaths(files []load.LogFile) []string {
 		for _, dir := range dirs[i] {
 			copied += "folder" + numberOfDir(dir) + dateSuffix(dir) + "/"
 		}
-		copied += "server" + numberOfServer(serverlog.ServerPath(name)) + "." + numberOfName(name) + dateSuffix(name) + ".log"
+		server := "server" + numberOfServer(serverlog.ServerPath(name))
+		copied += server + "." + numberOfName(name) + dateSuffix(name) + ".log"
 		paths[i] = copied + wording.If(uses[copied] > 0, "."+strconv.Itoa(uses[copied]))
 		uses[copied]++
 	}

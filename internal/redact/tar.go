@@ -27,7 +27,8 @@ func (c *Capture) WriteTar(w io.Writer) error {
 // information about their origin.
 func addToTar(w *tar.Writer, folder string, files ...load.File) error {
 	for _, f := range files {
-		header := tar.Header{Name: path.Join(folder, f.Name), Mode: 0o644, Size: int64(len(f.Content)), Typeflag: tar.TypeReg}
+		name := path.Join(folder, f.Name)
+		header := tar.Header{Name: name, Mode: 0o644, Size: int64(len(f.Content)), Typeflag: tar.TypeReg}
 		if err := w.WriteHeader(&header); err != nil {
 			return err
 		}

@@ -226,3 +226,22 @@ func TestHasYearLast_TwoDigitYears(t *testing.T) {
 		}
 	}
 }
+
+func TestName_DateKeepsTimePrecisionAndZone(t *testing.T) {
+	for name, want := range map[string]string{
+		"prod-2026-12-30":                "20261230",
+		"2026-12-30_10/prod":             "20261230T10",
+		"prod 2026-12-30 at 1.15 PM":     "20261230T1315",
+		"prod-20261230T101504Z.tar":      "20261230T101504Z",
+		"prod-2026-12-30T00:15:04+01:00": "20261229T231504Z",
+		"prod-2026-12-30T10+05:30":       "20261230T10+05:30",
+	} {
+		parsed, _ := Parse(name)
+		if got := parsed.Date(); got != want {
+			t.Errorf("Parse(%q).Date() = %q, want %q", name, got, want)
+		}
+		if again, _ := Parse(want); !again.Time.Equal(parsed.Time) {
+			t.Errorf("Parse(%q).Time = %v, want %v", want, again.Time, parsed.Time)
+		}
+	}
+}
