@@ -106,9 +106,16 @@ func (a *assessor) outageProof() sim.Scenarios {
 	justStarted := lists.Filter(a.startingNodes(), func(id cluster.NodeID) bool {
 		return a.evidence.Node(id).ConsidersItselfDead
 	})
-	disputed := append(status.disputedNodes(), justStarted...)
 	mayRefuteOutage := func(lost LostEvidence) bool { return lost.mayRefuteOutage && !lost.explained }
-	if len(disputed) == 0 || !slices.ContainsFunc(status.LostEvidence, mayRefuteOutage) {
+	if !slices.ContainsFunc(status.LostEvidence, mayRefuteOutage) {
+		return nil
+	}
+	captured := status
+	if status.hasAssumedFailures { // a simulated failure settles no dispute
+		captured = AssessEvidence(a.evidence)
+	}
+	disputed := append(captured.disputedNodes(), justStarted...)
+	if len(disputed) == 0 {
 		return nil
 	}
 	return status.Scenarios.AfterRepair(&lint.Repair{Nodes: disputed}).Without(status.AssumedDown...)

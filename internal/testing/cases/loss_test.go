@@ -78,7 +78,12 @@ func checkAssessmentAgrees(t *testing.T, r *diagnosis.Result, w *whatif.WhatIf, 
 		t.Errorf("without %v, the metadata is unavailable: %t, want %t as in the survey", id, got, loss.Metadata)
 	}
 	// Progress can contradict that a log is unwritable. The model then counts it as stopped already.
-	logs := slices.DeleteFunc(after.Logs.Unavailable, r.Health.Scenarios.IsLogUnwritable)
+	// That does not apply if only a failed request leaves the state open, which has no reason of its own.
+	logs := slices.DeleteFunc(after.Logs.Unavailable, func(log cluster.LogID) bool {
+		hasReason := func(reason health.UnknownReason) bool { return slices.Contains(reason.Logs, log) }
+		isOpen := slices.Contains(r.Health.Logs.Unknown, log) && !slices.ContainsFunc(r.Health.UnknownReasons, hasReason)
+		return r.Health.Scenarios.IsLogUnwritable(log) && !isOpen
+	})
 	if !slices.Equal(logs, loss.Logs) {
 		t.Errorf("without %v, the logs %v are unavailable, want %v as in the survey", id, logs, loss.Logs)
 	}
