@@ -20,8 +20,16 @@ import (
 
 // withConfigFlags appends --config and --no-config to flags.
 func withConfigFlags(flags ...cli.Flag) []cli.Flag {
+	validate := func(c *cli.Context, path string) error {
+		if c.Bool("no-config") {
+			return usageErrorf("--config and --no-config cannot be combined")
+		} else if path == "" {
+			return usageErrorf("--config: the file name is empty")
+		}
+		return nil
+	}
 	return append(flags,
-		&cli.StringFlag{Name: "config", Usage: "use `FILE`, not the nearest " + config.FileName},
+		&cli.StringFlag{Name: "config", Usage: "use `FILE`, not the nearest " + config.FileName, Action: validate},
 		boolFlag("no-config",
 			"ignore configuration files; an untrusted capture can contain a file that hides findings"),
 	)
@@ -46,17 +54,10 @@ func (inv *invocation) newLinter(captures []load.CaptureRef) (*commandLinter, er
 // configureAll applies --config and --no-config to l, and loads the configuration for each of the
 // captures.
 //
-// It returns a usage error if the two flags are combined, or if the value of --config is empty. If
-// any configuration files are invalid, it returns an error that lists the mistakes in all of them.
+// If any configuration files are invalid, it returns an error that lists the mistakes in all of them.
 // Otherwise it returns the first error that occurred in selecting the rules, or nil.
 func (inv *invocation) configureAll(l *linter.Linter, captures []load.CaptureRef) error {
-	explicitPath := inv.String("config")
-	if inv.IsSet("config") && inv.Bool("no-config") {
-		return usageErrorf("--config and --no-config cannot be combined")
-	} else if inv.IsSet("config") && explicitPath == "" {
-		return usageErrorf("--config: the file name is empty")
-	}
-	l.Configs = config.Resolver{Path: explicitPath, IgnoreFiles: inv.Bool("no-config")}
+	l.Configs = config.Resolver{Path: inv.String("config"), IgnoreFiles: inv.Bool("no-config")}
 	var errs *multierror.Error
 	var selectionErr error
 	isReported := make(map[string]bool) // by the path of an invalid file

@@ -57,12 +57,22 @@ func TestRun_UnknownFlagOrMissingArgumentChangesNoFile(t *testing.T) {
 	}
 	tooFewArguments := map[string][]string{
 		"diff": {"prod"}, "upgrade": {"prod", "--to=1.8"}, "whatif": {"--without=N1"},
-		"removable": {"N1", "prod", "prod/nodes_config.json prod/bifrost_config.json"},
+		"removable": {"N1", "--survey N1 prod", "prod", "prod/nodes_config.json prod/bifrost_config.json"},
+	}
+	wrongValues := map[string]string{
+		"since": "yesterday", "until": "x", "partition": "x", "node": ",", "without": ",", "rule": "nope", "skip": "nope",
+		"only": "x", "fail-on": "x", "config": "", "no-config": "true --config=c.yaml",
 	}
 	want := filesBelow(t)
 	forEachCommand(func(path []string, command *cli.Command) {
 		mistakes := []string{
 			"--no-such-flag", "--no-such-flag prod", "prod --color=blue", "prod --format=jsno", "prod --format",
+		}
+		arguments := " prod" + map[string]string{"diff": " prod"}[command.Name]
+		for name, value := range wrongValues {
+			if findFlag(command, name) != nil {
+				mistakes = append(mistakes, "--"+name+"="+value+arguments)
+			}
 		}
 		if isOptional := strings.HasPrefix(command.ArgsUsage, "[CAPTURE"); command.ArgsUsage != "" && !isOptional {
 			mistakes = append(append(mistakes, ""), tooFewArguments[command.Name]...)
