@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/goccy/go-yaml"
+
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )
@@ -45,8 +47,13 @@ func (r ciRepository) expectExit(script string, want int) {
 // ciRecipe returns the first shell block below a heading of the CI guide.
 func ciRecipe(t *testing.T, heading string) string {
 	t.Helper()
+	return ciBlock(t, heading, "shell")
+}
+
+func ciBlock(t *testing.T, heading, language string) string {
+	t.Helper()
 	guide := readFile(t, "../../docs/guides", "checking-in-ci.md")
-	match := regexp.MustCompile("(?s)# " + heading + "\n.*?```shell\n(.*?)```").FindStringSubmatch(guide)
+	match := regexp.MustCompile("(?s)# " + heading + "\n.*?```" + language + "\n(.*?)```").FindStringSubmatch(guide)
 	if match == nil {
 		t.Fatalf("the guide has no recipe below %q", heading)
 	}
@@ -54,6 +61,34 @@ func ciRecipe(t *testing.T, heading string) string {
 }
 
 const commit = "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm export"
+
+func TestCIGuide_MinimalJobFailsAfterRemoval(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the program")
+	}
+	testpath.RequireTool(t, "go")
+	var workflow struct {
+		Jobs map[string]struct{ Steps []struct{ Run string } }
+	}
+	if err := yaml.Unmarshal([]byte(ciBlock(t, "Setting up the job", "yaml")), &workflow); err != nil {
+		t.Fatal(err)
+	}
+	repository := ciRepository{t, t.TempDir()}
+	removal := testpath.Module("snapshots/examples/removed-node")
+	repository.replaceExport(filepath.Join(removal, "before"), "restate-lint golden accept captures/...")
+	source, err := filepath.Abs(testpath.Module("."))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// This stands for the actions of the job, which fetch the source and set up Go.
+	job := `set -e; ln -sfn '` + source + `' .restate-lint; export CI=true GOBIN="$PWD/.bin"`
+	for _, step := range workflow.Jobs["check"].Steps {
+		job += "\n" + regexp.MustCompile(`^restate-lint`).ReplaceAllString(step.Run, ".bin/restate-lint")
+	}
+	repository.expectExit(job, 0)
+	repository.replaceExport(filepath.Join(removal, "after"), "true")
+	repository.expectExit(job, 1)
+}
 
 func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 	testpath.RequireTool(t, "git")
