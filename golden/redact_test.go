@@ -114,6 +114,8 @@ func TestRedactions_HideNameThatOverlapsPlaceholder(t *testing.T) {
 		"several names":                   {[]string{`db\d`, "db"}, "db1,db2", "db1,db2", "db,db"},
 		"placeholder of another":          {[]string{host, "[x]", "acme", "host"}, "host1.corp.example", "host1.corp.example", "[x]"},
 		"a later pattern matches a part":  {[]string{host, "host", "example", "[x]"}, "host1.corp.example", "", "host"},
+		"a later pattern hides the rest":  {[]string{host, "host", `\d\.corp\.example`, "<n>"}, "host1.corp.example", "host<n>", "host<n>"},
+		"an alternative matches a part":   {[]string{host + `|\d+`, "host"}, "host1.corp.example", "", "host"},
 		"the rest of the name matches":    {[]string{`\w+\.corp`, "host"}, "host1.corp", "hosthost", "hosthost"},
 		"pattern matches the placeholder": {[]string{`host\d`, "host0"}, "host1", "host0", "host0"},
 		"match around a placeholder":      {[]string{"acme", "[a]", ".+", "[b]"}, "acme-1", "[a][b]", "[a][b]"},
