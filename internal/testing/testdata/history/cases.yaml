@@ -1131,6 +1131,7 @@
 # The exports show the same restore, which stays one incident.
 - run: timeline restores/three-nodes.tar.zst
   exit: [0]
+  never: [segment edited]
   json: {'incidents.#.impact': [older-metadata, outage, outage]}
   says: ['OLDER METADATA from 15:20:27', 'writes may be lost']
 
