@@ -17,14 +17,17 @@ var tracingSettings = []string{"tracing-endpoint", "tracing-runtime-endpoint", "
 
 // tracingEndpoints maps values of these settings to what may remain of them.
 var tracingEndpoints = map[string]string{
-	"https://c.example/otlp/hidden/v1/traces":     "https://c.example",
-	"otlp+http://me:hid/den@c:4318/hidden?hidden": "otlp+http://c:4318",
-	"HTTP://[::1]:4317#hidden":                    "HTTP://[::1]:4317",
-	"http://c:4317":                               "http://c:4317",
-	"http://c:4317/":                              "http://c:4317/",
-	"c:4317/hidden":                               "c:4317",
-	"c/hidden://hidden":                           "c",
+	"https://c.example/otlp/hidden/v1/traces":    "https://c.example",
+	"otlp+http://me:hidden@c:4318/hidden?hidden": "otlp+http://c:4318",
+	"HTTP://[::1]:4317#hidden":                   "HTTP://[::1]:4317",
+	"http://c:4317":                              "http://c:4317",
+	"http://c:4317/":                             "http://c:4317/",
+	"c:4317/hidden":                              "c:4317",
+	"c/hidden://hidden":                          "c",
 }
+
+// In ambiguousEndpoints, either side of the @ may be a secret.
+var ambiguousEndpoints = []string{"https://c/a@hidden", "https://c?a=b@hidden", "https://me:hidden/1@c/hidden"}
 
 func TestWithoutTracingPath_KeepsSchemeAndHost(t *testing.T) {
 	for _, setting := range tracingSettings {
@@ -47,6 +50,10 @@ func TestCaptureScript_DropsTracingPathFromConfigurationWithEveryAwk(t *testing.
 		for value, kept := range tracingEndpoints {
 			fmt.Fprintf(&config, "%s = %q\n", setting, value)
 			fmt.Fprintf(&want, "%s = %q\n", setting, kept)
+		}
+		for _, value := range ambiguousEndpoints {
+			fmt.Fprintf(&config, "%s = %q\n", setting, value)
+			fmt.Fprintf(&want, "%s = \"<REDACTED>\"\n", setting)
 		}
 		fmt.Fprintf(&config, "%s = '''http://c/hidden'''\n", setting)
 		fmt.Fprintf(&want, "%s = \"http://c\"\n", setting)
@@ -76,7 +83,16 @@ func TestCaptureScript_DropsTracingPathInQuery(t *testing.T) {
 			t.Errorf("%s does not match %s", branch[1], setting)
 		}
 	}
+	masked := regexp.MustCompile(`endpoint\$' AND value ~ '(.*)' THEN '<REDACTED>'`).FindStringSubmatch(query)
+	for _, value := range ambiguousEndpoints {
+		if masked == nil || !regexp.MustCompile(masked[1]).MatchString(value) {
+			t.Fatalf("the query does not mask %q:\n%s", value, query)
+		}
+	}
 	for value, want := range tracingEndpoints {
+		if regexp.MustCompile(masked[1]).MatchString(value) {
+			t.Errorf("the query masks all of %q", value)
+		}
 		got := regexp.MustCompile(branch[2]).ReplaceAllString(value, "$1")
 		if got = regexp.MustCompile(branch[3]).ReplaceAllString(got, "$1"); got != want {
 			t.Errorf("the query turns %q into %q, want %q", value, got, want)
@@ -109,6 +125,12 @@ func TestTracingPath_OfOlderCaptureIsInNoReport(t *testing.T) {
 			if args[0] != "describe" && !strings.Contains(report, "otlp+http://c.example") {
 				t.Errorf("%s does not print the scheme and the host:\n%s", args[0], report)
 			}
+		}
+	}
+	for _, value := range ambiguousEndpoints {
+		_, report, _ := runCLI(t, nil, "diff", "--all", older, captureWithTracing(t, t.TempDir(), value))
+		if strings.Contains(report, "hidden") {
+			t.Errorf("diff prints a part of %s:\n%s", value, report)
 		}
 	}
 	newer := captureWithTracing(t, t.TempDir(), "otlp+http://c.example")

@@ -13,6 +13,13 @@ var tracingEndpointPattern = text.LazyRegexp(`tracing-([a-z]+-)?endpoint`)
 // beforePathPattern matches the optional scheme and the host of a URL, and a slash that ends it.
 var beforePathPattern = text.LazyRegexp(`^([\w+.-]+://)?[^/#]*(/$)?`)
 
+// lateAtSignPattern matches an @ that follows the host, unless a password contains a slash.
+var lateAtSignPattern = text.LazyRegexp(`[^:/][/?#].*@`)
+
+// HasAmbiguousHost reports whether the text after the last @ of a URL may be its host or a part of its
+// path. No part of such a tracing endpoint is safe to keep.
+func HasAmbiguousHost(url string) bool { return lateAtSignPattern().MatchString(url) }
+
 // HasTracingEndpoint reports whether s contains the name of a setting for the address of a tracing
 // collector. Some collectors expect their access token in the path of that address.
 func HasTracingEndpoint(s string) bool {

@@ -15,6 +15,7 @@ import (
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -217,7 +218,9 @@ func (l *LiveState) addSetting(row *rowCells) bool {
 	group := l.settingGroupFor(row.Cell("key").Str)
 	if documents.HasTracingEndpoint(group.name) {
 		url := StripURLCredentials(value)
-		if endpoint := documents.WithoutTracingPath(group.name, url); endpoint != url {
+		if documents.HasAmbiguousHost(value) {
+			value = serverconfig.Redacted
+		} else if endpoint := documents.WithoutTracingPath(group.name, url); endpoint != url {
 			value = endpoint
 		}
 	}
