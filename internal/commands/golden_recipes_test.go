@@ -148,9 +148,9 @@ func TestCIGuide_DiffGatePassesFirstExportAndSuppressedError(t *testing.T) {
 			// In a shallow clone, the newest export seems to be the first.
 			repository.expectExit(`git clone -q --depth 1 "file://$PWD" "$TMPDIR/clone" && cd "$TMPDIR/clone" || exit 9`+
 				"\nBASE="+recipe, 1)
-			for capture, wantExit := range map[string]int{"prod": 0, "staging": 1} {
+			for capture, wantExit := range map[string]int{"prod": 0, "captures/prod": 0, "staging": 1} {
 				repository.expectExit(`echo "{version: 1, suppressions: [{rule: nodeset-removed-node, reason: r, capture: `+
-					capture+`}]}" > .restate-lint.yaml`+"\nBASE="+recipe, wantExit)
+					capture+`}]}" > .restate-lint.yaml && `+commit+"\nBASE="+recipe, wantExit)
 			}
 		})
 	}
