@@ -113,11 +113,16 @@ func (run redactRun) writeFiles(archive io.Reader, originals map[string]string) 
 	if err := writeNames(run.namesFile, originals); err != nil {
 		file.Discard()
 		return err
-	} else if _, err := io.Copy(file, archive); err != nil {
-		file.Discard()
-		return fileError(run.output, err)
 	}
-	return fileError(run.output, file.Commit())
+	if _, err = io.Copy(file, archive); err == nil {
+		err = file.Commit()
+	} else {
+		file.Discard()
+	}
+	if info, statErr := os.Stat(run.namesFile); err != nil && statErr == nil && info.Mode().IsRegular() {
+		_ = os.Remove(run.namesFile) // this run has created it, and it is the key to no copy
+	}
+	return fileError(run.output, err)
 }
 
 // writeNames writes the original of each pseudonym to a new file that only its owner can read, or to

@@ -281,6 +281,7 @@ func TestRedact_TakesWhatTimelineTakes(t *testing.T) {
 		"capture inside a capture":   {files: exports("in", "", folders[2])},
 
 		"one export in a folder":           {files: faulty},
+		"one export and a failed one":      {faulty.with(incident{failed + ".tar.gz": nil}), []string{folders[2], failed + ".tar.gz"}},
 		"one export and logs":              {files: faulty.with(plainLogs)},
 		"archive with one export and logs": {files: incident{"in": faulty.with(plainLogs).asTar(t)}},
 		"loose documents and logs": {

@@ -83,7 +83,7 @@ func (m *Model) MayLackCopies(segment *snapshots.Segment) bool {
 // so if the members that lost their copies could form a write quorum, because the record may have
 // been stored only on them. members is the result of [Model.Members].
 func MayHaveNoCopy(segment *snapshots.Segment, members []cluster.Member) bool {
-	lost := make([]cluster.Member, 0, 8)
+	lost := make([]cluster.Member, 0, cluster.UsualNodesetSize)
 	for _, member := range members {
 		if member.IsLost() {
 			lost = append(lost, member)
