@@ -164,7 +164,7 @@ func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 }
 
 // The messages are those of Restate 1.8.1. Each «A|B» is A in the log, and B in the capture.
-func TestCaptureScript_MasksRejectedKafkaOptionWithEverySed(t *testing.T) {
+func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 	t.Parallel()
 	const (
 		at       = "2027-01-05T17:37:02.186993Z"
@@ -175,6 +175,11 @@ func TestCaptureScript_MasksRejectedKafkaOptionWithEverySed(t *testing.T) {
 		compact = at + "  WARN k: " + text + "\n"
 		pretty  = "\x1b[2m" + at + "\x1b[0m \x1b[33mWARN\x1b[0m k\n  " + text + "\n"
 		next    = at + "  INFO restate: Starting\nwith a second line\n"
+
+		loading   = "configuration loading error: "
+		reloading = "Error updating configuration, config was not updated: " + loading
+		wrongType = `«invalid type: found string "authorization=hidden", expected header map|<REDACTED>»` + "\n"
+		wrongTOML = "«TOML parse error at line 2, column 25|<REDACTED>»\n«2 | aws-secret-access-key = hidden|»\n«invalid string|»\n"
 	)
 	for _, sed := range []string{"sed", "busybox sed"} {
 		if _, err := exec.LookPath(strings.Fields(sed)[0]); err != nil {
@@ -188,11 +193,18 @@ func TestCaptureScript_MasksRejectedKafkaOptionWithEverySed(t *testing.T) {
 			"panic afterwards": compact + "thread 'main' panicked at a.rs:1:\n",
 			"from Docker": `{"log":"` + rejected + `«pasword hidden\n|<REDACTED>»"}` + "\n" +
 				`{"log":"\u001b[32m INFO\u001b[0m Starting\n"}` + "\n",
+			"wrong setting at each start": strings.Repeat("[RT0002] "+loading+wrongType, 2) + next,
+			"wrong TOML at the start":     "[RT0002] " + loading + wrongTOML + next,
+			"wrong TOML in a reload":      at + "  WARN c: " + reloading + wrongTOML + next,
+			"wrong setting in a reload, in JSON": `{"level":"WARN","fields":{"message":"` + reloading +
+				`«invalid type: found string \"authorization=hidden\", expected header map|<REDACTED>»"},"target":"c"}` + "\n",
+			"wrong tracing endpoint": "thread 'main' panicked at a.rs:1:\nfailed to configure logging and tracing: InvalidTracingEndpoint(" +
+				`«EndpointError("localhost:4317/hidden: URI: invalid format"))|<REDACTED>»` + "\n" + next,
 			"last line":      next + compact,
 			"cut in a value": "«den hidden|»\n«hidden|»\n" + compact + next,
 		} {
 			t.Run(sed+"/"+name, func(t *testing.T) {
-				masks := regexp.MustCompile(`«([^|]*)\|([^»]*)»`)
+				masks := regexp.MustCompile(`«([^»]*)\|([^»]*)»`)
 				log, want := masks.ReplaceAllString(row, "$1"), masks.ReplaceAllString(row, "$2")
 				if name == "cut in a value" {
 					filler := strings.Repeat("\n", 2_000_000-len(log))
