@@ -179,7 +179,7 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 		loading   = "configuration loading error: "
 		reloading = "Error updating configuration, config was not updated: " + loading
 		wrongType = `«invalid type: found string "authorization=hidden", expected header map|<REDACTED>»` + "\n"
-		wrongTOML = "«TOML parse error at line 2, column 25|<REDACTED>»\n«2 | aws-secret-access-key = hidden|»\n«invalid string|»\n"
+		wrongTOML = "«TOML parse error at line 2, column 25|<REDACTED>»\n  |\n2 | «headers = {\"a\": \"hidden\"}|<REDACTED>»\ninvalid string\n"
 	)
 	for _, sed := range []string{"sed", "busybox sed"} {
 		if _, err := exec.LookPath(strings.Fields(sed)[0]); err != nil {
@@ -200,8 +200,10 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 				`«invalid type: found string \"authorization=hidden\", expected header map|<REDACTED>»"},"target":"c"}` + "\n",
 			"wrong tracing endpoint": "thread 'main' panicked at a.rs:1:\nfailed to configure logging and tracing: InvalidTracingEndpoint(" +
 				`«EndpointError("localhost:4317/hidden: URI: invalid format"))|<REDACTED>»` + "\n" + next,
-			"last line":      next + compact,
-			"cut in a value": "«den hidden|»\n«hidden|»\n" + compact + next,
+			"wrong TOML with a level on each line": `{"level":"info","message":"2 | «key = \"hidden|<REDACTED>»"}` + "\n",
+			"wrong TOML beside another node":       "n-1 | " + at + " INFO restate\nn-2 | 2 | «key = hidden|<REDACTED>»\nn-1 |   Starting\n",
+			"last line":                            next + compact,
+			"cut in a value":                       "«den hidden|»\n«hidden|»\n" + compact + next,
 		} {
 			t.Run(sed+"/"+name, func(t *testing.T) {
 				masks := regexp.MustCompile(`«([^»]*)\|([^»]*)»`)
@@ -220,6 +222,43 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// `journalctl -o json` prints a message with colours as an array of bytes.
+func TestCaptureScript_MasksJournalWithEveryAwk(t *testing.T) {
+	t.Parallel()
+	const rest = "\x1b[33mWARN\x1b[0m \"größe\" 100%s\t\\ "
+	var journal string
+	var want []string
+	for _, row := range [][2]string{
+		{"Starting", "Starting"},
+		{"http://user:hidden@host/", "http://REDACTED@host/"},
+		{`configuration loading error: found string "hidden"`, "configuration loading error: <REDACTED>"},
+		{"Client config error: pasword hidden", "Client config error: <REDACTED>"},
+		{"Starting again", "Starting again"},
+	} {
+		numbers := strings.ReplaceAll(fmt.Sprint([]byte(rest+row[0])), " ", ",")
+		journal += `{"PRIORITY":"6","MESSAGE":` + numbers + `,"_HOSTNAME":"h"}` + "\n"
+		want = append(want, rest+row[1])
+	}
+	for _, awk := range []string{"awk", "mawk", "gawk", "original-awk", "busybox awk"} {
+		if _, err := exec.LookPath(strings.Fields(awk)[0]); err != nil {
+			continue
+		}
+		t.Run(awk, func(t *testing.T) {
+			masked, problem, _ := callScript(t, `awk() { command `+awk+` "$@"; }; is_cut=yes`, "mask_log", "100,101]}\n"+journal)
+			var got []string
+			for line := range strings.Lines(strings.TrimPrefix(masked, "\n")) {
+				if !gjson.Valid(line) || gjson.Get(line, "_HOSTNAME").Str != "h" {
+					t.Errorf("the entry is damaged: %s", line)
+				}
+				got = append(got, gjson.Get(line, "MESSAGE").Str)
+			}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("messages mismatch (-want +got):\n%s%s", diff, problem)
+			}
+		})
 	}
 }
 
