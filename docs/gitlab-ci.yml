@@ -1,6 +1,6 @@
 # A job for a repository with captures in captures/, and their golden files in goldens/.
 golden:
-  image: golang:1.26
+  image: golang:1.27
   variables:
     LINTER_REPOSITORY: https://github.com/OWNER/restate-lint.git
     LINTER_COMMIT: COMMIT # a commit hash: another version may report other findings

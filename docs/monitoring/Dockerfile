@@ -2,7 +2,7 @@
 #   docker build -f docs/monitoring/Dockerfile -t restate-lint-job .
 ARG RESTATE_VERSION=1.8.1
 
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -o /restate-lint .

@@ -299,7 +299,7 @@ func hashOf(t *testing.T, source *text.Source) string {
 }
 
 func TestRead_RejectsFileThatIsCompressedTwice(t *testing.T) {
-	compressedTwice := compress(t, ".gz", compress(t, ".gz", smallNodes))
+	compressedTwice := compress(t, ".gz", compress(t, ".gz", compressibleNodes))
 	if s, err := load.ReadFS("x", testpath.MapFS(fileTree{"x.json": compressedTwice}), "x.json"); err == nil {
 		t.Errorf("ReadFS() returned %d documents, want an error", len(s.Documents))
 	}

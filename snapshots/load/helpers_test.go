@@ -26,6 +26,9 @@ const (
 		`"node_name":"n1","snapshot_id":"snap_1"}`
 )
 
+// compressibleNodes is long enough for compress/flate to compress it. smallNodes is stored as plain text.
+var compressibleNodes = smallNodes + strings.Repeat(" ", 500)
+
 // A fileTree maps slash-separated paths to the contents of files.
 type fileTree = map[string]string
 

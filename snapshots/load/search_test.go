@@ -41,7 +41,7 @@ func captureNames(captures []load.CaptureRef) []string {
 // A search must not silently omit a cluster. Wherever an unreadable file lies, Find reports it, and
 // still returns the readable capture "staging".
 func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
-	tripleZip := makeArchive(t, ".zip", fileTree{"doc": smallNodes})
+	tripleZip := makeArchive(t, ".zip", fileTree{"doc": compressibleNodes})
 	for range 2 {
 		tripleZip = makeArchive(t, ".zip", fileTree{"inner.zip": tripleZip})
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/tidwall/gjson"
 
@@ -61,10 +62,16 @@ const wantFieldName = "a field name in double quotes"
 // the position of the error cannot be determined.
 func FindSyntaxError(raw []byte, offset int64) error {
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(raw, new(json.RawMessage))); ok {
-		at := max(syntax.Offset-1, 0) // the offset counts the offending byte
-		return &SyntaxError{offset + at, syntaxPhrases.Replace(syntax.Error())}
+		return &SyntaxError{offset + OffendingOffset(raw, syntax), syntaxPhrases.Replace(syntax.Error())}
 	}
 	return ErrNotJSON
+}
+
+// OffendingOffset returns the byte offset in raw of the character that encoding/json has rejected
+// with err. err.Offset itself is the end of that character.
+func OffendingOffset(raw []byte, err *json.SyntaxError) int64 {
+	_, size := utf8.DecodeLastRune(raw[:min(err.Offset, int64(len(raw)))])
+	return err.Offset - int64(size)
 }
 
 // A Scanner splits a stream into JSON values, buffering at most one value at a time. It checks only

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yuin/goldmark/ast"
-	mdtext "github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
@@ -170,16 +170,16 @@ func overwriteStrings(v reflect.Value, content string) {
 // markupStructure returns the sequence of Markdown node kinds and HTML tags in out, without text.
 // It skips code spans, which the Markdown format uses to disarm mentions.
 func markupStructure(t *testing.T, out map[string][]byte) (kinds []string) {
-	_ = ast.Walk(markdownParser.Parse(mdtext.NewReader(out["markdown"])), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
+	_ = ast.Walk(markdownParser.Parse(out["markdown"]), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		switch node := node.(type) {
 		case *ast.CodeSpan:
 			return ast.WalkSkipChildren, nil
 		case *ast.Text:
-			if shown := node.Segment.Value(out["markdown"]); mentionPattern.Match(shown) {
+			if shown := node.Value.Bytes(out["markdown"]); mentionPattern.Match(shown) {
 				t.Errorf("the Markdown text %q has a mention, want it disarmed", shown)
 			}
 		default:
-			kinds = append(kinds, fmt.Sprint(node.Kind(), entering))
+			kinds = append(kinds, fmt.Sprint(node.Kind(), entering, extension.IsTask(node)))
 		}
 		return ast.WalkContinue, nil
 	})

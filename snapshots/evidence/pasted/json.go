@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"iter"
+
+	"restate-lint/snapshots/text"
 )
 
 // A Span is the location of a JSON value in a text.
@@ -78,7 +80,7 @@ func measureValue(content []byte, start int) Span {
 	decoder := json.NewDecoder(bytes.NewReader(content[start:]))
 	err := decoder.Decode(new(ignoredValue))
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return Span{Start: start, End: start + max(int(syntax.Offset)-1, 1), Broken: true}
+		return Span{Start: start, End: start + max(int(text.OffendingOffset(content[start:], syntax)), 1), Broken: true}
 	}
 	if err != nil {
 		return Span{Start: start, End: len(content), Broken: true}
