@@ -20,6 +20,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install --yes busybox iproute2 nftables
       - run: mkdir "$RUNNER_TEMP/evidence"
       - name: Run as root, for network namespaces and mounts

@@ -18,6 +18,6 @@ jobs:
         with:
           go-version-file: go.mod
       - run: .ci/run tests
-      - run: go run github.com/goreleaser/goreleaser/v2@v2.15.1 release --clean
+      - run: go run github.com/goreleaser/goreleaser/v2@v2.20.7 release --clean
         env:
           GITHUB_TOKEN: ${{ github.token }}
