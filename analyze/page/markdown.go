@@ -69,7 +69,8 @@ func markdownBlock(b *Block) (lines []string) {
 
 // markdownInline renders rich text as one line of Markdown. Bold and coloured spans are enclosed in
 // emphasisDelimiter.
-func markdownInline(w RichText, emphasisDelimiter string) (line string) {
+func markdownInline(w RichText, emphasisDelimiter string) string {
+	var line strings.Builder
 	for _, s := range w.PortableSpans() {
 		core := strings.TrimSpace(s.Text)
 		shown := markdownProse(core)
@@ -83,9 +84,9 @@ func markdownInline(w RichText, emphasisDelimiter string) (line string) {
 			shown = emphasisDelimiter + shown + emphasisDelimiter
 		}
 		// keeps the surrounding spaces outside the markup
-		line += strings.Replace(s.Text, core, shown, 1)
+		line.WriteString(strings.Replace(s.Text, core, shown, 1))
 	}
-	return strings.TrimSpace(line)
+	return strings.TrimSpace(line.String())
 }
 
 // markdownProse escapes a line of text for Markdown, like escapeMarkdown, but renders the parts

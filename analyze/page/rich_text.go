@@ -92,11 +92,12 @@ func (t RichText) PortableSpans() RichText {
 }
 
 // String returns the text without styles and terminal decoration.
-func (t RichText) String() (text string) {
+func (t RichText) String() string {
+	var text strings.Builder
 	for _, s := range t.PortableSpans() {
-		text += s.Text
+		text.WriteString(s.Text)
 	}
-	return text
+	return text.String()
 }
 
 // A Palette colours terminal text with ANSI escape sequences. The zero value disables colours.

@@ -134,7 +134,8 @@ func (o Options) LineWidth() int {
 	return min(max(o.Width, 40), maxLineWidth)
 }
 
-func (w *terminalWriter) colourize(rich RichText) (text string) {
+func (w *terminalWriter) colourize(rich RichText) string {
+	var text strings.Builder
 	for _, part := range rich {
 		if part.MarkupOnly {
 			continue
@@ -145,9 +146,9 @@ func (w *terminalWriter) colourize(rich RichText) (text string) {
 		if part.Style == Code || part.Style == BoldCode {
 			part.Text = bindCommand(part.Text)
 		}
-		text += w.Palette.paint(part.Style, part.Text)
+		text.WriteString(w.Palette.paint(part.Style, part.Text))
 	}
-	return text
+	return text.String()
 }
 
 func (w *terminalWriter) writeLine(text string) {
