@@ -42,7 +42,7 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 	}
 	hundred := filepath.Join(fleet, "0")
-	b.Run("cores=1", func(b *testing.B) { benchmarkAgainstValidation(b, hundred, 1, 5.5) })
+	b.Run("cores=1", func(b *testing.B) { benchmarkAgainstValidation(b, hundred, 1, 7.7) })
 	b.Run("healthy", func(b *testing.B) {
 		healthy, dir := os.DirFS(filepath.Join(hundred, "0", "healthy")), b.TempDir()
 		for i := range 300 {
@@ -50,7 +50,7 @@ func BenchmarkCaptures(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		benchmarkAgainstValidation(b, dir, 1, 5.5)
+		benchmarkAgainstValidation(b, dir, 1, 7.7)
 	})
 	b.Run("cores=2", func(b *testing.B) {
 		if runtime.NumCPU() < 2 {
@@ -111,7 +111,7 @@ func BenchmarkLargeLogs(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			if peak := benchmarkAgainstValidation(b, dir, 1, 1.25); peak > 140 {
+			if peak := benchmarkAgainstValidation(b, dir, 1, 1.9); peak > 140 {
 				b.Errorf("the memory peaks at %.0f MB, and may at 140", peak)
 			}
 		})

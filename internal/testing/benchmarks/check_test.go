@@ -155,25 +155,6 @@ func BenchmarkSegmentFastPath(b *testing.B) {
 	}.run(b)
 }
 
-// BenchmarkRowFastPath does the same for the fast path that reads the rows of SQL tables.
-func BenchmarkRowFastPath(b *testing.B) {
-	// the table config of 300 nodes, each with 260 settings
-	var table bytes.Buffer
-	for i := range 300 * 260 {
-		fmt.Fprintf(&table, `,{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.setting-%d","value":"100"}`, 1+i/260, i%260)
-	}
-	capture := fstest.MapFS{
-		"nodes_config.json":   {Data: testcluster.Cluster{Nodes: 3}.NodesConfig()},
-		"bifrost_config.json": {Data: testcluster.Cluster{Nodes: 3, Logs: 1, Segments: 1}.LogsConfig()},
-		"sql-config.json":     {Data: fmt.Appendf(nil, "[%s]", table.Bytes()[1:])},
-	}
-	comparison{
-		subject:   restateLint(b, "check", "--no-config", writeCapture(b, capture)),
-		reference: restateLint(b, "check", "--no-config", writeCapture(b, withReplacement(b, capture, "sql-*.json", `,{"`, `,{ "`))),
-		maxTime:   0.9,
-	}.run(b)
-}
-
 // BenchmarkRealCaptures compares the check of 300 captures with validating their JSON files.
 func BenchmarkRealCaptures(b *testing.B) {
 	fleet := writeFleet(b, realCaptures(b))

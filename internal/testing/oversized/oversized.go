@@ -191,7 +191,7 @@ func (in Input) CheckRefusal(t testing.TB, exitCode int, output string) {
 
 // HasFigure reports whether text has figure as whole words, even across a line break.
 func HasFigure(text, figure string) bool {
-	words := strings.Fields(strings.NewReplacer(", ", " ", ": ", " ", "; ", " ", "\n", " ", "(", " ", ")", " ").Replace(text))
+	words := strings.Fields(strings.NewReplacer(", ", " ", ",\n", " ", ": ", " ", "; ", " ", "\n", " ", "(", " ", ")", " ").Replace(text))
 	return strings.Contains(" "+strings.Join(words, " ")+" ", " "+figure+" ")
 }
 
