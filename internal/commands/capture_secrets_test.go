@@ -179,7 +179,9 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 		loading   = "configuration loading error: "
 		reloading = "Error updating configuration, config was not updated: " + loading
 		wrongType = `«invalid type: found string "authorization=hidden", expected header map|<REDACTED>»` + "\n"
-		wrongTOML = "«TOML parse error at line 2, column 25|<REDACTED>»\n  |\n2 | «headers = {\"a\": \"hidden\"}|<REDACTED>»\ninvalid string\n"
+		position  = "«TOML parse error at line 2, column 25|<REDACTED>»"
+		source    = `2 | «headers = {"a": "hidden"}|rejected TOML: <REDACTED>»`
+		wrongTOML = position + "\n  |\n" + source + "\n  |     ^\ninvalid string\n"
 	)
 	for _, sed := range []string{"sed", "busybox sed"} {
 		if _, err := exec.LookPath(strings.Fields(sed)[0]); err != nil {
@@ -200,10 +202,13 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 				`«invalid type: found string \"authorization=hidden\", expected header map|<REDACTED>»"},"target":"c"}` + "\n",
 			"wrong tracing endpoint": "thread 'main' panicked at a.rs:1:\nfailed to configure logging and tracing: InvalidTracingEndpoint(" +
 				`«EndpointError("localhost:4317/hidden: URI: invalid format"))|<REDACTED>»` + "\n" + next,
-			"wrong TOML with a level on each line": `{"level":"info","message":"2 | «key = \"hidden|<REDACTED>»"}` + "\n",
-			"wrong TOML beside another node":       "n-1 | " + at + " INFO restate\nn-2 | 2 | «key = hidden|<REDACTED>»\nn-1 |   Starting\n",
-			"last line":                            next + compact,
-			"cut in a value":                       "«den hidden|»\n«hidden|»\n" + compact + next,
+			"wrong TOML with a level on each line": `{"level":"info","message":"` + loading + position + `"}` + "\n" +
+				`{"level":"info","message":"2 | «key = \"hidden|rejected TOML: <REDACTED>»"}` + "\n",
+			"wrong TOML beside another node": "a | " + loading + position + "\nb | " + at + " INFO restate\na | " + source + "\nb |   Starting\n",
+			"wrong TOML after a tab":         at + "\t" + loading + position + "\n" + at + "\t" + source + "\n",
+			"prefix like a line of TOML":     "restate 2 | " + next + loading + wrongTOML + "restate 2 | " + next,
+			"last line":                      next + compact,
+			"cut in a value":                 "«den hidden|»\n«hidden|»\n" + compact + next,
 		} {
 			t.Run(sed+"/"+name, func(t *testing.T) {
 				masks := regexp.MustCompile(`«([^»]*)\|([^»]*)»`)
@@ -235,6 +240,10 @@ func TestCaptureScript_MasksJournalWithEveryAwk(t *testing.T) {
 		{"Starting", "Starting"},
 		{"http://user:hidden@host/", "http://REDACTED@host/"},
 		{`configuration loading error: found string "hidden"`, "configuration loading error: <REDACTED>"},
+		{"TOML parse error at line 12", "TOML parse error at line 12"},
+		{"12 | key = hidden", "12 | rejected TOML: <REDACTED>"},
+		{"   |   ^", "   |   ^"},
+		{"12 | kept", "12 | kept"},
 		{"Client config error: pasword hidden", "Client config error: <REDACTED>"},
 		{"Starting again", "Starting again"},
 	} {
