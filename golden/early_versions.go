@@ -40,7 +40,11 @@ func (s *suppressedJSON) UnmarshalJSON(value []byte) error {
 	if *s = value[0] == '{'; *s {
 		return nil
 	}
-	return json.Unmarshal(value, (*bool)(s))
+	err := json.Unmarshal(value, (*bool)(s))
+	if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		mistyped.Field = "suppressed"
+	}
+	return err
 }
 
 // hasNoFacts reports whether the file has one of the first layouts of version 1, which say nothing

@@ -12,6 +12,7 @@ func TestSyntaxError_DescribeNamesLookalikes(t *testing.T) {
 		"[1\u200b]":              "found an invisible character (U+200B), expected ',' or ']'",
 		`{"a": “b”}`:             "found a curly quote (U+201C), expected a value",
 		`{"a”: "b"}`:             "found 'b', expected ':', after a curly quote (U+201D)",
+		`nul`:                    "found ' ' in literal null (expecting 'l')",
 		`[–1]`:                   "found the character (U+2013), expected a value",
 		"{\"a\": \"“b”\"\n\"c\"": `found '"', expected ',' or '}'`,
 	} {

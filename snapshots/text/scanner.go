@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -61,17 +62,20 @@ const wantFieldName = "a field name in double quotes"
 // offset is the byte offset of raw in its source. The result is a *SyntaxError, or ErrNotJSON if
 // the position of the error cannot be determined.
 func FindSyntaxError(raw []byte, offset int64) error {
-	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(raw, new(json.RawMessage))); ok {
+	// Without the space, a misspelled word at the end, such as nul, would count as truncated.
+	err := json.Unmarshal(append(slices.Clip(raw), ' '), new(json.RawMessage))
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return &SyntaxError{offset + OffendingOffset(raw, syntax), syntaxPhrases.Replace(syntax.Error())}
 	}
 	return ErrNotJSON
 }
 
 // OffendingOffset returns the byte offset in raw of the character that encoding/json has rejected
-// with err. err.Offset itself is the end of that character.
+// with err, or of the last character of a rejected escape sequence. err.Offset is the end of either.
 func OffendingOffset(raw []byte, err *json.SyntaxError) int64 {
-	_, size := utf8.DecodeLastRune(raw[:min(err.Offset, int64(len(raw)))])
-	return err.Offset - int64(size)
+	end := min(err.Offset, int64(len(raw)))
+	_, size := utf8.DecodeLastRune(raw[:end])
+	return end - int64(size)
 }
 
 // A Scanner splits a stream into JSON values, buffering at most one value at a time. It checks only
