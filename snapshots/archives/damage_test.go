@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testalloc"
 )
 
 // smallFiles make an archive that is small enough to truncate or corrupt at every byte.
@@ -296,7 +296,7 @@ func gunzip(t *testing.T, packed []byte) []byte {
 
 // Sizes that a tiny archive declares must not be allocated.
 func TestFS_SmallArchiveAllocatesLittle(t *testing.T) {
-	var bound uint64 = maxSmallZstdContent + 512<<10 // the first is the fixed buffer of a decoder
+	const bound = maxSmallZstdContent + 512<<10 // the first is the fixed buffer of a decoder
 	window := makeZstd(t, []byte(smallFiles["c/d/third"]), zstd.WithWindowSize(128<<20), zstd.WithSingleSegment(false))
 	for name, packed := range map[string][]byte{
 		"gz": makeGzip(t, bytes.Repeat([]byte{0}, 50_000)), "tar": makeTar(t, smallFiles),
@@ -309,12 +309,8 @@ func TestFS_SmallArchiveAllocatesLittle(t *testing.T) {
 			return text
 		}(),
 	} {
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		tree := newTestFS(map[string][]byte{"x": packed})
-		readAllFiles(t, tree)
-		runtime.ReadMemStats(&after)
-		if got := after.TotalAlloc - before.TotalAlloc; got > bound {
+		got := testalloc.Bytes(func() { readAllFiles(t, newTestFS(map[string][]byte{"x": packed})) })
+		if got > bound {
 			t.Errorf("%s: reading %d bytes allocated %d, want at most %d", name, len(packed), got, bound)
 		}
 	}

@@ -6,9 +6,10 @@ import (
 	"compress/gzip"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"path"
-	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -16,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/testing/testalloc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/base/lists"
@@ -23,22 +25,12 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// measureAllocated returns the heap bytes that are allocated while do runs, including those freed
-// again.
-func measureAllocated(do func()) int {
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	do()
-	runtime.ReadMemStats(&after)
-	return int(after.TotalAlloc - before.TotalAlloc)
-}
-
 // readFromStdin passes input as standard input, once as "-" and once as "-/...", and reads every
 // capture that is found. It ignores errors, which hostile input is expected to cause. It also
 // returns the bytes that were allocated, as the average of the two passes.
 func readFromStdin(input []byte) (all []*evidence.Capture, allocated int) {
 	paths := []string{"-", "-/..."}
-	total := measureAllocated(func() {
+	total := testalloc.Bytes(func() {
 		for _, arg := range paths {
 			captures, _ := load.Loader{Stdin: bytes.NewReader(input)}.Find(arg)
 			for _, c := range captures {
@@ -50,12 +42,12 @@ func readFromStdin(input []byte) (all []*evidence.Capture, allocated int) {
 	return all, total / len(paths)
 }
 
-// skipAllocationTestIfShort skips a test that counts allocations in the short runs, which include
-// the run under the race detector.
+// skipAllocationTestIfShort skips a test that only counts allocations in the short runs. They
+// include the run under the race detector, where nothing is counted.
 func skipAllocationTestIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
+		t.Skip("needs a huge input")
 	}
 }
 
@@ -196,9 +188,7 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 // An archive causes at most 4 MB of allocations for each KB, whatever sizes it declares.
 func TestRead_SmallArchiveAllocatesLittle(t *testing.T) {
 	skipAllocationTestIfShort(t)
-	archives := hostileArchives(t)
-	readFromStdin(archives["window.zst"]) // warms up the shared decoder
-	for name, archive := range archives {
+	for name, archive := range hostileArchives(t) {
 		t.Run(name, func(t *testing.T) {
 			_, allocated := readFromStdin(archive)
 			limit := 4096 * max(len(archive), 1024)
@@ -221,9 +211,7 @@ func TestRead_SmallStoreAllocatesLittle(t *testing.T) {
 			for _, file := range files {
 				size += len(file.Data)
 			}
-			read := func() { _, _ = readAll(files) } // only the memory matters
-			read()                                   // warms up the shared buffers
-			allocated := measureAllocated(read)
+			allocated := testalloc.BytesOfSecondCall(func() { _, _ = readAll(files) }) // only the memory matters
 			if limit := 1024 * max(size, 1024); allocated > limit {
 				t.Errorf("reading %d bytes allocated %d, want at most %d", size, allocated, limit)
 			}
@@ -295,8 +283,9 @@ func FuzzFind(f *testing.F) {
 		flipped[random.IntN(len(flipped))] ^= 1 << random.IntN(8)
 		f.Add(flipped)
 	}
-	for _, text := range hostileArchives(f) {
-		f.Add(text)
+	hostile := hostileArchives(f)
+	for _, name := range slices.Sorted(maps.Keys(hostile)) { // a seed keeps its number in every run
+		f.Add(hostile[name])
 	}
 	if !testing.Short() {
 		f.Add(makeZipOfBombs(f))

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testalloc"
 	"restate-lint/snapshots/load"
 )
 
@@ -62,7 +63,7 @@ func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 
-	allocated := measureAllocated(func() {
+	allocated := testalloc.Bytes(func() {
 		captures := mustFind(t, "d/...")
 		if len(captures) != count {
 			t.Fatalf("Find(d/...) = %q, want %d captures", formatCaptures(captures), count)
