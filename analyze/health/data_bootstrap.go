@@ -176,7 +176,7 @@ func (st *Status) readsAfterAnyFailure() sim.Tristate {
 	doubtful := st.doubtfulSuppliers()
 	isDoubtful := cluster.OncePerNode(func(id cluster.NodeID) bool { return doubtful[id] })
 	answer := sim.Yes
-	isReadable := durability.OncePerPlacement(st.evidence.Durability, st.isReadableAfterAnyFailure)
+	isReadable := durability.OncePerPlacement(st.evidence.Durability, st.readableAfterAnyFailure())
 	for _, partition := range st.evidence.Durability.Partitions() {
 		for i := range partition.NeededSegments() {
 			segment := &partition.Log.Segments[i]
@@ -208,17 +208,21 @@ func (st *Status) doubtfulSuppliers() nodeSet {
 	return doubtful
 }
 
-// isReadableAfterAnyFailure reports whether a replicated segment stays readable if any one of its
-// members fails.
-func (st *Status) isReadableAfterAnyFailure(segment *snapshots.Segment) sim.Tristate {
-	nodeset := segment.Placement.Nodeset
-	answer := sim.Yes
-	for _, failed := range nodeset[:min(len(nodeset), cluster.MaxNodesetSize)] {
-		isUp := func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) }
-		answer = min(answer, st.evidence.Durability.IsReadable(segment, isUp))
-		if answer == sim.No {
-			break
+// readableAfterAnyFailure returns a function that reports whether a replicated segment stays
+// readable if any one of its members fails.
+func (st *Status) readableAfterAnyFailure() func(*snapshots.Segment) sim.Tristate {
+	readableWithout := cluster.OncePerNode(func(failed cluster.NodeID) func(*snapshots.Segment) sim.Tristate {
+		return st.evidence.Durability.ReadableOn(func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) })
+	})
+	return func(segment *snapshots.Segment) sim.Tristate {
+		nodeset := segment.Placement.Nodeset
+		answer := sim.Yes
+		for _, failed := range nodeset[:min(len(nodeset), cluster.MaxNodesetSize)] {
+			answer = min(answer, readableWithout(failed)(segment))
+			if answer == sim.No {
+				break
+			}
 		}
+		return answer
 	}
-	return answer
 }

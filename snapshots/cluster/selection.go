@@ -160,6 +160,22 @@ func (selection Selection) Pick(ranked []Member) (chosen []Member) {
 	return chosen
 }
 
+// HasFixedZoneShares reports whether each zone is certain to get the same number of members, in
+// whichever order Restate prefers the candidates. That is so if Pick spreads the nodeset over zones,
+// and does not end in the middle of a round.
+func (selection Selection) HasFixedZoneShares() bool {
+	if selection.largestScope != ZoneScope {
+		return false
+	}
+	zones := DomainsAt(ZoneScope, selection.candidates)
+	picked := 0
+	for round := 0; picked < selection.Size; round++ {
+		zones = slices.DeleteFunc(zones, func(zone []Member) bool { return len(zone) <= round })
+		picked += len(zones)
+	}
+	return picked == selection.Size
+}
+
 // ToleratedFailures returns how many nodes may fail while every nodeset that Restate might select
 // keeps its write quorum, or -1 if no write quorum is certain. replication must be the property
 // that was passed to SelectNodeset.

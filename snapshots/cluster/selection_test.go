@@ -355,6 +355,30 @@ func TestPick_AgreesWithPickingOneAtATime(t *testing.T) {
 	}
 }
 
+func TestHasFixedZoneShares(t *testing.T) {
+	even := []string{"r.a", "r.a", "r.a", "r.b", "r.b", "r.b", "r.c", "r.c", "r.c"}
+	byZone := cluster.Replication{Node: 3, Zone: 2}
+	for name, test := range map[string]struct {
+		locations   []string
+		replication cluster.Replication
+		target      int
+		want        bool
+	}{
+		"two nodes from each zone":          {even, byZone, automaticSize, true},
+		"one zone gets a third node":        {even, byZone, 7, false},
+		"two zones compete for a last node": {even[2:], byZone, 6, false},
+		"a small zone is used up":           {even[2:], byZone, 5, true},
+		"zones do not matter to selection":  {even, cluster.Replication{Node: 2}, 3, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			selection := cluster.SelectNodeset(membersAt(t, test.locations...), test.replication, test.target)
+			if got := selection.HasFixedZoneShares(); got != test.want {
+				t.Errorf("HasFixedZoneShares() = %t for a size of %d, want %t", got, selection.Size, test.want)
+			}
+		})
+	}
+}
+
 // If Restate may reject its own choice of a nodeset, the proposed replication removes that risk.
 func TestLowerForLogs_AvoidsRejectedNodesets(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))

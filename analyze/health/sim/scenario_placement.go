@@ -24,6 +24,8 @@ type nodesetSelector struct {
 	// tries each as the winner of ties. If the replication property constrains neither zones nor
 	// regions, locations do not matter, and only the first is kept.
 	locations []cluster.Location
+	// hasFixedShares is true if the nodeset is the same whichever location wins the ties.
+	hasFixedShares bool
 }
 
 // maxTieBreakers limits the locations that isAlways tries as the winner of ties.
@@ -63,6 +65,7 @@ func selectorAmong(candidates []cluster.Member, replication cluster.Replication,
 	}
 	selection := cluster.SelectNodeset(candidates, replication, targetSize)
 	selector.selection = selection
+	selector.hasFixedShares = selection.HasFixedZoneShares()
 	switch {
 	case !selection.Possible(), selection.MayBeRejected:
 		selector.toleratedFailures = -1
@@ -95,7 +98,7 @@ type contender struct {
 }
 
 // usualContenders is the initial capacity of a list of contenders. Most lists never outgrow it.
-const usualContenders = 24
+const usualContenders = 48
 
 // contenders calls rankOf once for each candidate, and returns the candidates that have a chance of
 // being selected, in their original order. Candidates with the same rank and location are selected
@@ -182,9 +185,13 @@ func (selector *nodesetSelector) isAlways(
 	// Charge at most one unit of work for each candidate that is not selected. That is too little for
 	// a cluster with few log servers, but there a complete search is more useful than a quick one.
 	work := min(len(contenders)*contenderWork, len(selector.candidates)-selector.selection.Size)
+	var nodeset *cluster.Checker
 	return lists.All(selector.locations, func(preferred cluster.Location) bool {
 		probe.charge(work)
-		return claim.holds(selector.selectBy(contenders, preferred), responds)
+		if nodeset == nil || !selector.hasFixedShares {
+			nodeset = selector.selectBy(contenders, preferred)
+		}
+		return claim.holds(nodeset, responds)
 	})
 }
 

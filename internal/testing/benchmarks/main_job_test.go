@@ -38,6 +38,13 @@ func withUnknownMembers(c testcluster.Cluster) testcluster.Cluster {
 	return withZones(c)
 }
 
+// withMembersWithoutRole returns c with zones, after one node in each has lost its log-server role.
+// Restate still selects those nodes, so check has to predict the next nodeset of each log.
+func withMembersWithoutRole(c testcluster.Cluster) testcluster.Cluster {
+	c.NodesWithoutRole = 3
+	return withZones(c)
+}
+
 // BenchmarkMainJob compares check on two exported files with a Node.js script that only lists the
 // absent members.
 func BenchmarkMainJob(b *testing.B) {
@@ -54,29 +61,34 @@ func BenchmarkMainJob(b *testing.B) {
 		{"small/zones", withZones(smallCluster), 0.35, 0.7},
 		{"small/removed", withRemovedMembers(smallCluster), 0.5, 0.85},
 		{"small/unknown", withUnknownMembers(smallCluster), 0.6, 0.85},
+		{"small/roles", withMembersWithoutRole(smallCluster), 1.25, 0.85},
 		{"medium/healthy", mediumCluster, 0.35, 0.5},
 		{"medium/zones", withZones(mediumCluster), 0.4, 0.5},
 		{"medium/removed", withRemovedMembers(mediumCluster), 0.6, 0.6},
 		{"medium/unknown", withUnknownMembers(mediumCluster), 0.6, 0.6},
+		{"medium/roles", withMembersWithoutRole(mediumCluster), 2.4, 0.85},
 		{"large/healthy", largeCluster, 0.8, 0.8},
 		{"large/zones", withZones(largeCluster), 0.8, 0.8},
 		{"large/removed", withRemovedMembers(largeCluster), 1, 0.8},
 		{"large/unknown", withUnknownMembers(largeCluster), 1.25, 0.9},
+		{"large/roles", withMembersWithoutRole(largeCluster), 6, 2.1},
 		{"aged/healthy", agedCluster, 0.3, 0.4},
 		{"aged/zones", withZones(agedCluster), 0.3, 0.4},
 		{"aged/removed", withRemovedMembers(agedCluster), 1, 0.7},
 		{"aged/unknown", withUnknownMembers(agedCluster), 1, 0.75},
+		{"aged/roles", withMembersWithoutRole(agedCluster), 1.6, 0.8},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			nodes, logs := writeMetadata(b, work.cluster)
 			check := restateLint(b, "check", "--no-config", nodes, logs)
 			script := command{node, "testdata/absent-nodes.js", nodes, logs}
-			isHealthy := work.cluster.RemovedNodes+work.cluster.AbsentNodes == 0
+			hasAbsent := work.cluster.RemovedNodes+work.cluster.AbsentNodes > 0
+			isHealthy := !hasAbsent && work.cluster.NodesWithoutRole == 0
 			if report, passes := outputOf(b, check); passes != isHealthy {
 				b.Fatalf("the cluster is healthy: %t, but check reports: %s", isHealthy, report)
 			}
-			if list, _ := outputOf(b, script); (len(bytes.TrimSpace(list)) == 0) != isHealthy {
-				b.Fatalf("the cluster is healthy: %t, but the script lists: %.200s", isHealthy, list)
+			if list, _ := outputOf(b, script); (len(bytes.TrimSpace(list)) > 0) != hasAbsent {
+				b.Fatalf("the cluster has absent members: %t, but the script lists: %.200s", hasAbsent, list)
 			}
 			comparison{subject: check, reference: script, maxTime: work.maxTime, maxMemory: work.maxMemory}.run(b)
 		})

@@ -25,6 +25,9 @@ type Cluster struct {
 	// AbsentNodes is the number of ids after the tombstones that are in nodesets like any other
 	// node, but have no entry in the nodes configuration.
 	AbsentNodes int
+	// NodesWithoutRole is the number of registered nodes, from the highest id down, that are read-write
+	// but lack the log-server role.
+	NodesWithoutRole int
 	// Zones is the number of zones that the nodes are spread over. If it is 0, nodes have no
 	// location.
 	Zones int
@@ -101,12 +104,16 @@ func (c Cluster) NodesConfig() []byte {
 		if c.Zones > 0 {
 			location = fmt.Sprintf("region.zone%d", i%c.Zones)
 		}
+		role := `"log-server",`
+		if i >= c.Nodes-c.NodesWithoutRole {
+			role = ""
+		}
 		ids[fmt.Sprintf("n%d", id)] = id
 		nodes = fmt.Appendf(nodes, `,[%[1]d,{"Node":{"address":"http://n%[1]d:5122/","binary_version":"1.7.12",`+
 			`"current_generation":[%[1]d,2],"location":%[2]q,"log_server_config":{"storage_state":"read-write"},`+
 			`"metadata_server_config":{"metadata_server_state":"member"},"name":"n%[1]d",`+
-			`"roles":["http-ingress","admin","worker","log-server","metadata-server"],`+
-			`"worker_config":{"worker_state":"active"}}}]`, id, location)
+			`"roles":["http-ingress","admin","worker",%[3]s"metadata-server"],`+
+			`"worker_config":{"worker_state":"active"}}}]`, id, location, role)
 	}
 	names, _ := json.Marshal(ids) // cannot fail for a map of ints
 	return indentJSON(fmt.Appendf(nil, `{"version":7,"cluster_fingerprint":12591687028427125161,`+
