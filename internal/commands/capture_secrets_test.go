@@ -138,6 +138,9 @@ func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 			registry, `{"a": the schema registry is not valid JSON` + "\n", 124,
 		},
 		"awk fails": {`within() { echo '{"a": "hidden"}'; }; awk() { cat >/dev/null; return 2; }`, registry, "", 1},
+		"awk fails on a log": {
+			`within() { echo 'Starting'; }; awk() { cat >/dev/null; return 2; }`, "run_masked tail -c 9 log", "", 1,
+		},
 		"a log has an address": {
 			`within() { echo 'calling http://me:hidden@a/ failed'; }`,
 			"run_masked tail -c 9 log", "calling http://REDACTED@a/ failed\n", 0,
@@ -183,6 +186,7 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 		source    = `2 | «headers = {"a": "hidden"}|rejected TOML: <REDACTED>»`
 		wrongTOML = position + "\n  |\n" + source + "\n  |     ^\ninvalid string\n"
 	)
+	far := strings.Repeat(next, 30)
 	for _, sed := range []string{"sed", "busybox sed"} {
 		if _, err := exec.LookPath(strings.Fields(sed)[0]); err != nil {
 			continue
@@ -206,15 +210,24 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 				`{"level":"info","message":"2 | «key = \"hidden|rejected TOML: <REDACTED>»"}` + "\n",
 			"wrong TOML beside another node": "a | " + loading + position + "\nb | " + at + " INFO restate\na | " + source + "\nb |   Starting\n",
 			"wrong TOML after a tab":         at + "\t" + loading + position + "\n" + at + "\t" + source + "\n",
-			"prefix like a line of TOML":     "restate 2 | " + next + loading + wrongTOML + "restate 2 | " + next,
-			"last line":                      next + compact,
-			"cut in a value":                 "«den hidden|»\n«hidden|»\n" + compact + next,
+			"prefix like a line of TOML": "restate-2 | " + next + "restate-2 | " + loading + position + "\nrestate-2 | " + source +
+				"\nrestate-2 | " + next,
+			"such a prefix far from the error": "n2 | " + next + far + loading + wrongTOML + far + "n2 | " + next,
+			"such a prefix for another line":   "n3 | " + next + loading + wrongTOML + "n3 | " + next,
+			"wrong TOML on two nodes at once": "a | " + loading + position + "\nb | " + loading + position +
+				"\nc | " + loading + strings.ReplaceAll(position, "2,", "12,") + "\na | " + source + "\na |   |  ^\nc |   |\nb | " + source +
+				"\nc | 1" + source + "\n" + next,
+			"wrong TOML, newest line first": "invalid string\n  |  ^\n" + next + source + "\n  |\n" + loading + position + "\n",
+			"wrong TOML without its error":  source + "\n  |  ^\n" + far + "  |  ^\n" + source + "\n",
+			"cut in a crash loop":           "«den|»\n" + strings.Repeat("[RT0002] "+loading+wrongTOML, 2),
+			"last line":                     next + compact,
+			"cut in a value":                "«den hidden|»\n«hidden|»\n" + compact + next,
 		} {
 			t.Run(sed+"/"+name, func(t *testing.T) {
 				masks := regexp.MustCompile(`«([^»]*)\|([^»]*)»`)
 				log, want := masks.ReplaceAllString(row, "$1"), masks.ReplaceAllString(row, "$2")
-				if name == "cut in a value" {
-					filler := strings.Repeat("\n", 2_000_000-len(log))
+				if strings.HasPrefix(name, "cut in") {
+					filler := strings.Repeat(next, 2_000_000/len(next))[:2_000_000-len(log)]
 					log, want = compact+log+filler, want+filler
 				}
 				work := t.TempDir()
@@ -243,7 +256,8 @@ func TestCaptureScript_MasksJournalWithEveryAwk(t *testing.T) {
 		{"TOML parse error at line 12", "TOML parse error at line 12"},
 		{"12 | key = hidden", "12 | rejected TOML: <REDACTED>"},
 		{"   |   ^", "   |   ^"},
-		{"12 | kept", "12 | kept"},
+		{"invalid string", "invalid string"},
+		{"2 | kept", "2 | kept"},
 		{"Client config error: pasword hidden", "Client config error: <REDACTED>"},
 		{"Starting again", "Starting again"},
 	} {
