@@ -76,7 +76,7 @@ const lfsPointerPrefix = "version https://git-lfs.github.com/spec/"
 const dumpFilePrefix = "restate-status"
 
 // rotatedLogPattern matches the names that logrotate gives to log files. Such a file never contains
-// a capture, so it is no error if it is empty or in an unsupported format.
+// a capture, so a search for captures ignores it if it is empty or in an unsupported format.
 var rotatedLogPattern = text.LazyRegexp(`\.log[-.\d]*(?:\.(?:gz|xz|bz2|zst|lz4))?$`)
 
 var (
@@ -156,6 +156,8 @@ type classification struct {
 	isSingleValue bool
 	// isFailedOutput is set for a JSON file that is empty, null or an error message.
 	isFailedOutput bool
+	// hasErrorMessage is set for a JSON file that has no evidence, but the error of a command.
+	hasErrorMessage bool
 }
 
 // classify determines the role of the file name in fsys from its path and the beginning of its
@@ -175,6 +177,7 @@ func classify(fsys fs.FS, name string, named bool) classification {
 	if mayBeText(class.role, name, named) {
 		class.role, class.keys = identifyText(source, head, named)
 	}
+	class.hasErrorMessage = class.role == roleOther && path.Ext(name) == ".json" && documents.HasErrorMessage(head)
 	switch {
 	case class.role == roleStore && named:
 		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)

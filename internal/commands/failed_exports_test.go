@@ -1,0 +1,71 @@
+package commands_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testpath"
+)
+
+// healthyExportFS returns a real export without findings. It stays readable after t.Chdir.
+func healthyExportFS(t *testing.T) fs.FS {
+	t.Helper()
+	dir, err := filepath.Abs(testpath.Module("snapshots/examples/removed-node/before"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return os.DirFS(dir)
+}
+
+// With ">>" and "2>&1", a failed export leaves the earlier document in its file, followed by an error.
+func TestCommands_DoNotPassAnExportThatAnErrorFollows(t *testing.T) {
+	healthy := healthyExportFS(t)
+	for _, document := range []string{"nodes_config.json", "bifrost_config.json"} {
+		t.Run(document, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for _, dir := range []string{"before", "prod"} {
+				if err := os.CopyFS(dir, healthy); err != nil {
+					t.Fatal(err)
+				}
+			}
+			expectRun(t, []string{"golden", "accept", "prod"}, 0)
+			for appended, wantCode := range map[string]int{
+				"\x1b[0m\x1b[1m\x1b[31mError: \x1b[0mtransport error\n": 3,
+				"Connection to n1 closed.\r\n":                          0,
+			} {
+				addFile(t, filepath.Join("prod", document), []byte(readFile(t, "before", document)+appended))
+				for _, command := range []string{
+					"check prod", "check prod/nodes_config.json prod/bifrost_config.json", "golden check prod",
+					"golden check --only new prod", "golden accept prod", "diff --only new before prod",
+					"upgrade --to 1.8 --assume-healthy prod", "whatif --assume-healthy --without N4 prod",
+				} {
+					expectRun(t, strings.Fields(command), wantCode)
+				}
+			}
+		})
+	}
+}
+
+// An export of etcd is a single file, so nothing else shows that its folder stands for a cluster.
+func TestCommands_DoNotSkipAFolderWithTheErrorOfAnExport(t *testing.T) {
+	healthy := healthyExportFS(t)
+	t.Chdir(t.TempDir())
+	for _, dir := range []string{"all/a-2026-12-01", "all/a-2026-12-02"} {
+		if err := os.CopyFS(dir, healthy); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expectRun(t, []string{"golden", "accept", "all/..."}, 0)
+	for content, wantCode := range map[string]int{
+		`{"level":"warn","msg":"retrying"}` + "\nError: context deadline exceeded\n": 3,
+		"{\n  \"error\": \"a file of another tool\"\n}\n":                            0,
+	} {
+		addFile(t, "all/b/etcd.json", []byte(content))
+		for _, command := range []string{"check all/...", "golden check all/...", "timeline all"} {
+			expectRun(t, strings.Fields(command), wantCode)
+		}
+	}
+}
