@@ -54,7 +54,7 @@ var datePattern = regexp.MustCompile(
 		`(?:(?:(?:[./T]|[-_, ]{0,3})(?P<hour>[01]\d|2[0-3])|[-_ ]at[-_ ](?P<hour>2[0-3]|[01]?\d))(?:` +
 		`[hH][-_]?(?P<minute>[0-5]\d)(?:[mM](?:[-_]?(?P<second>[0-5]\d)[sS]?)?)?(?:` + afterTime + `)?|` +
 		offsetWithColon + `|[-_.:]?(?P<minute>[0-5]\d)(?:` + afterTime + `|` +
-		`[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?(?:` + afterTime + `)?)?)?(?P<utc>Z)?)?`)
+		`[-_.:]?(?P<second>[0-5]\d)(?:[.,]\d+)?(?:` + afterTime + `)?)?)?(?P<utc>Z)?)?`)
 
 const (
 	offsetWithColon = `(?P<zone>[-+][01]\d:(?:00|30|45))`
