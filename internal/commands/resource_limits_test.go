@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testalloc"
 )
 
 // pathologicalCaptures returns captures that compress well and could cause minutes of run time,
@@ -76,17 +77,16 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 				commandLines = append(commandLines, otherFormats, []string{"upgrade", "--to=1.7"})
 			}
 			for _, arguments := range commandLines {
-				var before, after runtime.MemStats
-				runtime.ReadMemStats(&before)
-				code, out, stderr := runBuffered(append(arguments, dir))
-				runtime.ReadMemStats(&after)
+				var code int
+				var out, stderr string
+				allocated := testalloc.Bytes(func() { code, out, stderr = runBuffered(append(arguments, dir)) })
 				if code == int(exitCrashed) {
 					t.Errorf("%q exits with %d, want no crash:\n%s", arguments, code, stderr)
 				}
 				if arguments[0] == "check" && code != want {
 					t.Errorf("%q exits with %d, want %d as in the format text:\n%s", arguments, code, want, stderr)
 				}
-				if allocated := after.TotalAlloc - before.TotalAlloc; allocated > maxAllocatedBytes {
+				if allocated > maxAllocatedBytes {
 					t.Errorf("%q allocates %d MB, want at most %d", arguments, allocated>>20, maxAllocatedBytes>>20)
 				}
 				if len(out) > maxOutputBytes {

@@ -112,8 +112,8 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 }
 
 func TestFS_ReportsFlippedBits(t *testing.T) {
-	random := property.Rand(7)
 	for name, packed := range archivesInAllFormats(t, smallFiles) {
+		random := property.Rand(7)
 		for i := 0; i < len(packed); i += 1 {
 			damaged := bytes.Clone(packed)
 			damaged[i] ^= 1 << random.IntN(8)

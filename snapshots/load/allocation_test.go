@@ -42,8 +42,7 @@ func readFromStdin(input []byte) (all []*evidence.Capture, allocated int) {
 	return all, total / len(paths)
 }
 
-// skipAllocationTestIfShort skips a test that only counts allocations in the short runs. They
-// include the run under the race detector, where nothing is counted.
+// skipAllocationTestIfShort skips a test that counts the allocations for huge inputs in the short runs.
 func skipAllocationTestIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

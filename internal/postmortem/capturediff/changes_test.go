@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -198,19 +199,20 @@ func testSymmetry(t *testing.T, steps []seriesStep) {
 // drawState generates the state of a small, completely captured cluster.
 func drawState(t *rapid.T, label string) *statediff.State {
 	all := map[string]factTexts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
-	for kind, values := range map[string]map[string][]string{
+	valuesByKind := map[string]map[string][]string{
 		"node":      {"storage": {"read-write", "gone"}, "generation": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
 		"partition": {"replicas": {"N1 N2", "N2 N3", "N1 N2 N3"}, "leader": {"N1", "N2"}},
-	} {
-		count := 0
+	}
+	for _, kind := range slices.Sorted(maps.Keys(valuesByKind)) { // the order of draws must not vary
+		values, count := valuesByKind[kind], 0
 		for id := range 12 {
 			if !rapid.Bool().Draw(t, label) {
 				continue
 			}
 			count++
 			facts := make(factTexts)
-			for fact, of := range values {
-				facts[fact] = rapid.SampledFrom(of).Draw(t, label)
+			for _, fact := range slices.Sorted(maps.Keys(values)) {
+				facts[fact] = rapid.SampledFrom(values[fact]).Draw(t, label)
 			}
 			all[fmt.Sprint(kind, " ", id)] = facts
 		}

@@ -75,8 +75,8 @@ func TestRender_BoundsAllocation(t *testing.T) {
 	fields := append([]byte{codecBilrost}, bytes.Repeat([]byte{20, 0}, 500)...)
 	payloads := map[string][]byte{"shared": exponentialPayload(100), "nested": nested, "wide": wide, "rules": rules, "fields": fields}
 	values, _ := loadEtcdFixtures(t)
-	random := property.Rand(2)
 	for key, payload := range values {
+		random := property.Rand(2)
 		damaged := bytes.Clone(payload)
 		for range 8 {
 			damaged[5+random.IntN(len(payload)-5)] = byte(random.Uint32())
