@@ -120,7 +120,7 @@ func (run redactRun) writeFiles(archive io.Reader, originals map[string]string) 
 		file.Discard()
 	}
 	if info, statErr := os.Stat(run.namesFile); err != nil && statErr == nil && info.Mode().IsRegular() {
-		_ = os.Remove(run.namesFile) // this run has created it, and it is the key to no copy
+		_ = os.Remove(run.namesFile) // this run created it, but wrote no redacted copy
 	}
 	return fileError(run.output, err)
 }

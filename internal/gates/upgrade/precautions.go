@@ -41,7 +41,7 @@ func (e *evaluator) precautions(verdict Readiness) *Precautions {
 		case p.Until != "" && e.report.remainsAffected(fault):
 			p.Reason += " This also applies afterwards, until " + p.Until + "."
 		case fault.LosesWrites && e.report.SaferRelease != "":
-			p.Reason += fmt.Sprintf(" Going through %v first is safer: it avoids #%s. The ban still holds there.",
+			p.Reason += fmt.Sprintf(" Going through %v first is safer: it avoids #%s. This precaution still applies.",
 				compat.Lookup(fault.Fixed).LatestPatch, fault.Issue)
 		}
 		list = append(list, p)
