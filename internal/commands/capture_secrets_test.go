@@ -125,6 +125,7 @@ func TestCaptureScript_MasksRegistryWithEveryAwk(t *testing.T) {
 func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 	t.Parallel()
 	const registry = "run_masked restatectl metadata get --key schema_registry"
+	const logOfOneLine, maskLog = "within() { echo Starting; }; ", "run_masked tail -c 9 log"
 	for name, test := range map[string]struct {
 		definitions, call, want string
 		code                    int
@@ -137,10 +138,10 @@ func TestCaptureScript_MasksFailedRequestsAndLogs(t *testing.T) {
 			`within() { printf '{"a": "hidden'; return 124; }`,
 			registry, `{"a": the schema registry is not valid JSON` + "\n", 124,
 		},
-		"awk fails": {`within() { echo '{"a": "hidden"}'; }; awk() { cat >/dev/null; return 2; }`, registry, "", 1},
-		"awk fails on a log": {
-			`within() { echo 'Starting'; }; awk() { cat >/dev/null; return 2; }`, "run_masked tail -c 9 log", "", 1,
-		},
+		"awk fails":                       {`within() { echo '{"a": "hidden"}'; }; awk() { cat >/dev/null; return 2; }`, registry, "", 1},
+		"the first stage fails on a log":  {logOfOneLine + `spell_out_messages() { cat >/dev/null; return 2; }`, maskLog, "", 1},
+		"the second stage fails on a log": {logOfOneLine + `label_rejected_toml() { cat >/dev/null; return 2; }`, maskLog, "", 1},
+		"the third stage fails on a log":  {logOfOneLine + `sed() { cat >/dev/null; [ "$1" != -E ]; }`, maskLog, "", 1},
 		"a log has an address": {
 			`within() { echo 'calling http://me:hidden@a/ failed'; }`,
 			"run_masked tail -c 9 log", "calling http://REDACTED@a/ failed\n", 0,
@@ -212,8 +213,10 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 			"wrong TOML after a tab":         at + "\t" + loading + position + "\n" + at + "\t" + source + "\n",
 			"prefix like a line of TOML": "restate-2 | " + next + "restate-2 | " + loading + position + "\nrestate-2 | " + source +
 				"\nrestate-2 | " + next,
-			"such a prefix far from the error": "n2 | " + next + far + loading + wrongTOML + far + "n2 | " + next,
-			"such a prefix for another line":   "n3 | " + next + loading + wrongTOML + "n3 | " + next,
+			"such a prefix far from the error": "node 2 | " + next + far + loading + wrongTOML + far + "node 2 | " + next,
+			"name that ends in the number":     "n2 | " + next + loading + wrongTOML + "n2 | " + next,
+			"wrong TOML after a colour":        loading + position + "\nn1 |\x1b[0m" + source + "\n" + `n1\t` + source + "\n",
+			"such a prefix for another line":   "node 3 | " + next + loading + wrongTOML + "node 3 | " + next,
 			"wrong TOML on two nodes at once": "a | " + loading + position + "\nb | " + loading + position +
 				"\nc | " + loading + strings.ReplaceAll(position, "2,", "12,") + "\na | " + source + "\na |   |  ^\nc |   |\nb | " + source +
 				"\nc | 1" + source + "\n" + next,

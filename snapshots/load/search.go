@@ -389,7 +389,7 @@ func (s *search) findUnreadable() (found []unreadablePath) {
 // findUnreadableFiles returns the unreadable files directly in dir that belong to no capture. It
 // also returns dir itself if that looks like a failed export.
 func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
-	failedOutputs, hasErrorMessage := 0, false
+	failedOutputs := 0
 	for _, f := range lists.Filter(dir.files, isFree) {
 		if s.role(f) == roleMinIO {
 			topFolder := path.Join(s.root.dir, s.root.entryToward(f.path))
@@ -400,10 +400,9 @@ func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 		if f.isFailedOutput {
 			failedOutputs++
 		}
-		hasErrorMessage = hasErrorMessage || f.hasErrorMessage
 	}
 	// An export has two documents. One empty file may be the redirected output of this very run.
-	if failedOutputs >= 2 || hasErrorMessage {
+	if failedOutputs >= 2 {
 		found = append(found, unreadablePath{path: dir.dir, err: errFailedExport})
 	}
 	return found
