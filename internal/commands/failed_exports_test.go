@@ -32,11 +32,17 @@ func TestCommands_DoNotPassAnExportThatAnErrorFollows(t *testing.T) {
 				}
 			}
 			expectRun(t, []string{"golden", "accept", "prod"}, 0)
-			for appended, wantCode := range map[string]int{
-				"\x1b[0m\x1b[1m\x1b[31mError: \x1b[0mtransport error\n": 3,
-				"Connection to n1 closed.\r\n":                          0,
+			const banner = `Defaulted container "restate" out of: restate, init` + "\n"
+			const failure = "\x1b[0m\x1b[1m\x1b[31mError: \x1b[0mtransport error\n"
+			export := readFile(t, "before", document)
+			for content, wantCode := range map[string]int{
+				export + failure:                                 3,
+				banner + export + banner + failure:               3,
+				export + failure + export + failure:              3,
+				failure + export:                                 0,
+				banner + export + "Connection to n1 closed.\r\n": 0,
 			} {
-				addFile(t, filepath.Join("prod", document), []byte(readFile(t, "before", document)+appended))
+				addFile(t, filepath.Join("prod", document), []byte(content))
 				for _, command := range []string{
 					"check prod", "check prod/nodes_config.json prod/bifrost_config.json", "golden check prod",
 					"golden check --only new prod", "golden accept prod", "diff --only new before prod",
@@ -61,7 +67,9 @@ func TestCommands_DoNotSkipAFolderWithTheErrorOfAnExport(t *testing.T) {
 	expectRun(t, []string{"golden", "accept", "all/..."}, 0)
 	for content, wantCode := range map[string]int{
 		`{"level":"warn","msg":"retrying"}` + "\nError: context deadline exceeded\n": 3,
-		"{\n  \"error\": \"a file of another tool\"\n}\n":                            0,
+		"{\n  \"Error: \": \"a file of another tool\"\n}\n":                          0,
+		"/*\nUnauthorized copying is prohibited.\n*/\n{}\n":                          0,
+		"npm error code ENOLOCK\n":                                                   0,
 	} {
 		addFile(t, "all/b/etcd.json", []byte(content))
 		for _, command := range []string{"check all/...", "golden check all/...", "timeline all"} {

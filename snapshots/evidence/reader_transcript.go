@@ -45,6 +45,9 @@ type transcript struct {
 	hasNestedDocument bool
 	// hasEtcdOutput is the result of hasEtcdOutput for the text. Such output is not read either.
 	hasEtcdOutput bool
+	// end is the byte offset after the last JSON value from Restate in the file, or 0 if there is none.
+	// Values inside JSON strings do not count.
+	end int
 
 	wrappedTexts int
 }
@@ -98,6 +101,7 @@ func searchText(file *inputFile, from int64) *transcript {
 		return found
 	}
 	start := min(int(from), len(content))
+	found.end = start
 	found.addTables(file.Source, content, start)
 	if file.mayBeTranscript() {
 		found.addValues(file.Source, content, start, 0)
@@ -179,6 +183,9 @@ func (t *transcript) addValues(source *text.Source, content []byte, from, depth 
 			found.isFiltered = pasted.FollowsFilteredQuery(unmasked[min(previousEnd, span.Start):span.Start])
 			t.values = append(t.values, found)
 			previousEnd = span.End
+			if depth == 0 {
+				t.end = span.End
+			}
 		case !span.Broken && depth < maxWrapperDepth:
 			if resemblesExport(value[:min(len(value), documents.SniffSize)], false) && !documents.IsOwnOutput(value) {
 				t.hasNestedDocument = true
@@ -275,6 +282,11 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		r.addLostOutput(file.Name, "has output of etcdctl among other text, or in another format: "+
 			"save only the output of `etcdctl get --prefix \"\" -w json`, in UTF-8")
 	}
+	if found.endsWithError(file) {
+		file.hasGap = true
+		r.addLostOutput(file.Name, "an error message follows its JSON, which may be from an earlier export: "+
+			"export it again, with > instead of >>")
+	}
 	if found.isAlteredArchive {
 		r.metadata.AddGap(file.newGap(archives.ErrAltered.Error()).WithHint())
 	}
@@ -283,6 +295,17 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		gap.Cause = documents.Unsupported
 		r.metadata.AddGap(gap)
 	}
+}
+
+// endsWithError reports whether an error message follows the last JSON value of a .json file. A failed
+// export leaves that behind if it is appended to an earlier one. A file with tables, or with another
+// name, may be a saved terminal session, in which any other command may have failed. The warning about
+// a partial result quotes an error too, but is read as evidence.
+func (t *transcript) endsWithError(file *inputFile) bool {
+	if t.end == 0 || len(t.tables)+len(t.warnings) > 0 || path.Ext(string(file.Name)) != ".json" {
+		return false
+	}
+	return documents.HasErrorMessage(file.content(MaxTextSize)[t.end:])
 }
 
 func pastedLimitReason(limit string) string {

@@ -156,8 +156,8 @@ type classification struct {
 	isSingleValue bool
 	// isFailedOutput is set for a JSON file that is empty, null or an error message.
 	isFailedOutput bool
-	// hasErrorMessage is set for a JSON file that has no evidence, but the error of a command.
-	hasErrorMessage bool
+	// hasExportError is set for a JSON file that has no evidence, but an error of etcdctl or restatectl.
+	hasExportError bool
 }
 
 // classify determines the role of the file name in fsys from its path and the beginning of its
@@ -177,7 +177,7 @@ func classify(fsys fs.FS, name string, named bool) classification {
 	if mayBeText(class.role, name, named) {
 		class.role, class.keys = identifyText(source, head, named)
 	}
-	class.hasErrorMessage = class.role == roleOther && path.Ext(name) == ".json" && documents.HasErrorMessage(head)
+	class.hasExportError = class.role == roleOther && path.Ext(name) == ".json" && exportErrorPattern().Match(head)
 	switch {
 	case class.role == roleStore && named:
 		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)
@@ -228,6 +228,9 @@ func isFailedOutput(name string, head []byte) bool {
 // errorMessagePattern matches the beginning of prose, colored text or HTML. Valid JSON does not
 // begin in this way.
 var errorMessagePattern = text.LazyRegexp(`^(?:[<\x1b]|/?[A-Za-z][\w/.-]*[: ])`)
+
+// exportErrorPattern matches the line with which etcdctl and restatectl fail, possibly in color.
+var exportErrorPattern = text.LazyRegexp(`(?m)^(?:\x1b\[\d+m)*Error: `)
 
 // mayBeText reports whether a file should also be classified by its text, after roleBySignature has
 // given it the role r. The argument named is true if the user passed the file as a path argument.
