@@ -161,8 +161,9 @@ func (selection Selection) Pick(ranked []Member) (chosen []Member) {
 }
 
 // HasFixedZoneShares reports whether each zone is certain to get the same number of members, in
-// whichever order Restate prefers the candidates. That is so if Pick spreads the nodeset over zones,
-// and does not end in the middle of a round.
+// whichever order Restate prefers the candidates. Pick takes one node from each zone in turn, so that
+// is the case if its last pass over the zones is complete. It is false unless zones are the largest
+// scope that the replication property constrains.
 func (selection Selection) HasFixedZoneShares() bool {
 	if selection.largestScope != ZoneScope {
 		return false

@@ -299,8 +299,8 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 
 // endsWithError reports whether an error message follows the last JSON value of a .json file. A failed
 // export leaves that behind if it is appended to an earlier one. A file with tables, or with another
-// name, may be a saved terminal session, in which any other command may have failed. The warning about
-// a partial result quotes an error too, but is read as evidence.
+// name, may be a saved terminal session, in which any other command may have failed. The result is also
+// false for a file with restatectl's warning about partial results, which quotes an error.
 func (t *transcript) endsWithError(file *inputFile) bool {
 	if t.end == 0 || len(t.tables)+len(t.warnings) > 0 || path.Ext(string(file.Name)) != ".json" {
 		return false

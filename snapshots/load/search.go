@@ -401,8 +401,8 @@ func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 			failedOutputs++
 		}
 	}
-	// An export has two documents, or one file if it comes from etcdctl. One empty file may be the
-	// redirected output of this very run.
+	// An export has two documents, or one file if it comes from etcdctl. A single empty file is
+	// ignored, because it may be the redirected output of the running command.
 	if failedOutputs >= 2 || len(dir.files) == 1 && isFree(dir.files[0]) && dir.files[0].hasExportError {
 		found = append(found, unreadablePath{path: dir.dir, err: errFailedExport})
 	}

@@ -24,7 +24,8 @@ type nodesetSelector struct {
 	// tries each as the winner of ties. If the replication property constrains neither zones nor
 	// regions, locations do not matter, and only the first is kept.
 	locations []cluster.Location
-	// hasFixedShares is true if the nodeset is the same whichever location wins the ties.
+	// hasFixedShares is true if each zone gets a fixed number of members. The nodeset is then the same
+	// whichever location Restate prefers among equally ranked candidates.
 	hasFixedShares bool
 }
 
