@@ -84,6 +84,10 @@ func (a *assessor) causeOfUnavailablePartitions() Cause {
 	status := a.status
 	unavailable := status.Partitions.Unavailable
 	cannotStart := func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }
+	isFrozenWithoutWorker := func(id cluster.PartitionID) bool {
+		state := a.evidence.PartitionState(id)
+		return state.PlacementFrozen && state.ReplicasKnown && len(state.Replicas) == 0
+	}
 	switch {
 	case len(status.Logs.Unavailable) >= len(unavailable):
 		return ""
@@ -93,6 +97,8 @@ func (a *assessor) causeOfUnavailablePartitions() Cause {
 		return causeNoIngress
 	case lists.All(unavailable, status.IsBlockedByFreeze):
 		return causeElectionFrozen
+	case lists.All(unavailable, isFrozenWithoutWorker):
+		return causePlacementFrozen
 	case status.HasForeignSnapshots() && lists.All(unavailable, cannotStart):
 		return causeForeignSnapshots
 	}

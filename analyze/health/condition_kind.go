@@ -219,6 +219,7 @@ const (
 	causeNoIngress        Cause = "no-ingress"
 	causeNoWorker         Cause = "no-worker"
 	causeElectionFrozen   Cause = "election-frozen"
+	causePlacementFrozen  Cause = "placement-frozen"
 	causeForeignSnapshots Cause = "foreign-snapshots"
 	// LogsNotCreated, which also uses causeNoWorker
 	causeBeingCreated     Cause = "being-created"

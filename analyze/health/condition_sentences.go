@@ -195,6 +195,7 @@ func sayPartitionsUnavailable(status *Status, condition *Condition) message.Mess
 		causeNoIngress:        "The cluster accepts no requests: no node with the http-ingress role is up.",
 		causeNoWorker:         "All partitions are unavailable: no node with the worker role is up.",
 		causeElectionFrozen:   count + ": leader election is frozen.",
+		causePlacementFrozen:  count + ": placement is frozen, and includes no worker.",
 		causeForeignSnapshots: count + ": the snapshot repository holds snapshots of another cluster.",
 	}[condition.Cause]
 	if condition.Cause == "" && len(condition.Partitions) == condition.total {

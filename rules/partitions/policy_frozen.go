@@ -32,7 +32,7 @@ var PolicyFrozen = &lint.Rule{
 	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
 	Explains: []lint.Explanation{
 		lint.Explain(lint.FixedByRepair, lint.RulePartitionNotWorking),
-		lint.Explain(lint.SamePosition, lint.RuleReplicationDrift),
+		lint.Explain(lint.SamePosition, lint.RuleReplicationDrift, lint.RuleReplicaNotReady),
 	},
 	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
 		if finding.Subject.Partition != nil && finding.Subject.Part != leaderPinPart { // a pin stops no partition
@@ -65,18 +65,35 @@ func reportPlacementFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
 	if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 		says = lint.Predicate{One: "was stopped on purpose", Many: "were stopped on purpose"}
 		finding.Why = "The placement is frozen with an empty replica set."
-	} else if epoch.Current != nil && lists.All(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
-		replicas := epoch.Current.ReplicaSet
-		names := phrases.NodeIDs(replicas)
-		isDown, areDown := pass.Health.DownPhrases(replicas...)
-		where := names + ", and " + wording.Plural(len(replicas), names+" "+isDown, "they "+areDown)
+	} else if why := replicaLossReason(pass, epoch); why != "" {
+		where := phrases.NodeIDs(epoch.Current.ReplicaSet) + ", and " + why
 		says = unavailability(pass, epoch.Partition)
 		says.One += ": its placement is frozen on " + where
 		says.Many += ": their placement is frozen on " + where
+		finding.AddEvidence(epoch.Current.Pos, "the replica set of partition %d", epoch.Partition)
 		finding.Severity = lint.Warning
 		finding.Why = "The freeze keeps other nodes from taking over."
 	}
 	pass.ReportAs(says, finding)
+}
+
+// replicaLossReason returns a phrase that explains why no node in the partition's replica set can
+// run the partition, or "" if the capture shows no such reason.
+func replicaLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
+	if epoch.Current == nil {
+		return ""
+	}
+	replicas, workers := epoch.Current.ReplicaSet, pass.Health.Evidence().PartitionState(epoch.Partition).Replicas
+	others := lists.Filter(replicas, func(id cluster.NodeID) bool { return !slices.Contains(workers, id) })
+	isDown := isPartitionDown(pass, epoch.Partition)
+	if lists.All(replicas, pass.Health.IsUnresponsive) {
+		one, many := pass.Health.DownPhrases(replicas...)
+		return wording.Plural(len(replicas), phrases.NodeIDs(replicas)+" "+one, "they "+many)
+	}
+	if isDown && len(others) > 0 && !slices.ContainsFunc(workers, pass.Health.IsUp) {
+		return wording.ListWithVerb(others, "lacks", "lack") + " the worker role"
+	}
+	return ""
 }
 
 func reportLeadershipFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {

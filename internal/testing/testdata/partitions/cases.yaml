@@ -87,3 +87,23 @@
   exit: [1]
   json:
     'nodes.0.steps.#.action': [add-worker, await-partitions-moved, trim-logs]
+
+# An export of Restate 1.8.1. Leader election of partition 0 was frozen, and all nodes were restarted
+# in turn. The partition was down until the unfreeze.
+- run: check frozen-leader-restarted.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.partitions.unavailable: [0]
+    'captures.0.plan.#(stage=="repair")#.action': [unfreeze-leadership, check-again]
+
+# An export of Restate 1.8.1. Partition 0 is frozen on N4 alone, which was restarted without the
+# worker role. The partition was down until the unfreeze.
+- run: check placement-frozen-without-worker.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.partitions.unavailable: [0]
+    'captures.0.problems.#.id': [policy-frozen@part/placement-freeze]
+    'captures.0.plan.#(stage=="repair")#.action': [unfreeze-placement, check-again]
+  says: [N4 lacks the worker role]
+- run: whatif --assume-healthy --without N3 placement-frozen-without-worker.tar.gz
+  exit: [1]
