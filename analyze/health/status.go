@@ -94,7 +94,7 @@ type DataRisk struct {
 	Data  Data      `json:"data"`
 	Cause RiskCause `json:"cause"`
 	// Records spans the affected LSNs. It is nil for ReplicaAheadOfLog, because a parked replica
-	// does not report how far it got.
+	// does not report how far it got, and for a SnapshotAheadOfLog that the log has outgrown.
 	Records *durability.Range `json:"records,omitempty"`
 	// KeepDisks are the nodes whose partition stores have, or may have, the only copies.
 	KeepDisks []cluster.NodeID `json:"keep_disks"`
