@@ -116,6 +116,9 @@ type ProcessorStatus struct {
 	// SampledLSN is the highest applied LSN in the progress samples, which are newer than this row.
 	// It is cluster.InvalidLSN unless the processor was sampled as the leader.
 	SampledLSN cluster.LSN
+	// SampledDurableLSN is the highest LSN that those samples show as flushed, or cluster.InvalidLSN.
+	// A row can have the archived LSN of a new snapshot beside the durable LSN from before it.
+	SampledDurableLSN cluster.LSN
 	// EarlierArchivedLSN is the highest archived LSN that was read before the status with
 	// SampledLSN was produced, or cluster.InvalidLSN. Only this archived LSN is comparable with an
 	// applied LSN: within one row, the applied LSN is up to 2 s older (Restate 1.8.1).

@@ -55,6 +55,7 @@ type leaderSample struct {
 	// observer caches statuses: with Restate 1.7.12 on a busy machine they were up to 4 s old.
 	reported time.Time
 	archived cluster.LSN // 0 if the leader knows of no snapshot, or the sample lacks the column
+	durable  cluster.LSN // 0 if the leader has flushed nothing, or the sample lacks the column
 }
 
 // maxObservers and maxSamples limit the memory that a malformed capture can make a Progress use. It

@@ -82,6 +82,7 @@ func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.Gene
 			applied:  applied,
 			reported: reported,
 			archived: text.Uint[cluster.LSN](row.Cell("archived_log_lsn")),
+			durable:  text.Uint[cluster.LSN](row.Cell("durable_log_lsn")),
 		})
 	}
 }
@@ -116,8 +117,8 @@ func (l *LiveState) adoptProgressSamples() {
 	}
 }
 
-// adoptSamples sets p.SampledLSN, p.EarlierArchivedLSN and p.ArchivedAfter from the progress
-// samples of this processor. There must be at least one sample.
+// adoptSamples sets p.SampledLSN, p.SampledDurableLSN, p.EarlierArchivedLSN and p.ArchivedAfter from
+// the progress samples of this processor. There must be at least one sample.
 //
 // It also raises p.ArchivedLSN to the highest sampled value. Statuses are cached for seconds, so
 // the table partition_state can miss a snapshot although loglet_workers already shows the trim that
@@ -128,6 +129,10 @@ func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
 	for _, sample := range append(samples, ownRow) {
 		p.SampledLSN = max(p.SampledLSN, sample.applied)
 		p.ArchivedLSN = max(p.ArchivedLSN, sample.archived)
+		p.SampledDurableLSN = max(p.SampledDurableLSN, sample.durable)
+		if sample.archived > ownRow.archived { // the new snapshot has flushed the store
+			p.SampledDurableLSN = max(p.SampledDurableLSN, sample.archived)
+		}
 		if !sample.reported.IsZero() && sample.reported.Before(last) {
 			p.EarlierArchivedLSN = max(p.EarlierArchivedLSN, sample.archived)
 		}
