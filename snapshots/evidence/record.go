@@ -68,6 +68,7 @@ type CaptureRecord struct {
 	hasFailedListing   bool // one of them failed
 	hasBucketListing   bool // one of them succeeded, and listed a bucket, not a directory
 	hasDoubtfulListing bool // one of them printed an error, or was not asked for all files
+	hasDownload        bool // files of a snapshot repository were requested too
 
 	lostEncoding documents.Kind // see FirstWithLostEncoding
 

@@ -158,6 +158,7 @@ const unknownColumnError = "No field named"
 func (rec *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	identity := entry.identifyRequest()
 	rec.addFailure(identity, request, entry.error.String())
+	rec.hasDownload = rec.hasDownload || identity.Reason == DownloadFailed // which marks any download
 	hasOutput := !request.Failed && !entry.empty.Bool() && identity.Reason != DownloadFailed
 	if identity.Kind != "" && hasOutput && len(rec.answered) < text.MaxElements {
 		rec.answered = append(rec.answered, identity)
@@ -473,13 +474,17 @@ func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 	}
 	hasNamedSamples := slices.ContainsFunc(c.Record.answered, hasSample)
 	hasListing := c.Repository != nil && (c.Repository.HasListing || len(c.scriptListings()) > 0)
+	// The script copies each latest.json from a directory, and records its download from a bucket.
+	wasCopied := !c.Record.hasBucketListing || c.Record.hasDownload
+	lacksLatest := hasListing && wasCopied && !c.LacksRows(documents.SnapshotRepository, 0) &&
+		c.Repository.LacksListedLatest()
 	return func(request *FailedRequest) bool {
 		switch name := request.fileName(); {
 		case request.Kind.IsStored():
 			isCompactSchema := request.Kind == documents.SchemaRegistry && c.CompactSchema
 			return isCompactSchema || c.DocumentByKey(request.Key) != nil
 		case request.Kind == documents.SnapshotRepository:
-			return hasListing
+			return hasListing && !lacksLatest
 		case request.Kind == documents.ProgressSample:
 			return !hasNamedSamples || hasSample(*request)
 		case name == "" || c.HasInputFile(name):

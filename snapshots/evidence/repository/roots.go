@@ -111,6 +111,19 @@ func (r *Repository) selectOwnRoots() {
 	}
 }
 
+// LacksListedLatest reports whether a listing shows a latest.json of this cluster that the input
+// does not contain.
+func (r *Repository) LacksListedLatest() bool {
+	for _, root := range r.ownRoots {
+		for partition := range root.hasLatest {
+			if r.Get(partition) == nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // indexFiles fills r.captured and r.partitions from the captured files and the listings in
 // r.ownRoots.
 func (r *Repository) indexFiles() {
