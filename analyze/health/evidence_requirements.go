@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/health/durability"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -204,6 +205,14 @@ var Requirements = []Requirement{
 		},
 	},
 	{
+		Evidence: "that a snapshot is younger than its records", NeededBy: dataAndOperations,
+		Sources: []documents.Kind{evidence.StatusRequest},
+		isLost: func(status *Status, _ *evidence.FailedRequest) bool {
+			needsUptime := func(p *durability.Partition) bool { return p.SnapshotNeedsUptime }
+			return slices.ContainsFunc(status.evidence.Durability.Partitions(), needsUptime)
+		},
+	},
+	{
 		Evidence: "which peers each admin node reaches", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.LinkProbe, evidence.LivenessProbe},
 		isLost:  mayHideBrokenLink,
@@ -218,9 +227,13 @@ var Requirements = []Requirement{
 		},
 	},
 	{
-		Evidence: "the snapshots of trimmed logs", NeededBy: dataAndOperations,
+		Evidence: "the snapshots of trimmed logs, and all that were captured", NeededBy: dataAndOperations,
 		Sources: []documents.Kind{documents.SnapshotRepository},
-		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return hasTrimmedLog(status.evidence) },
+		// A new replica starts from a snapshot even if its log is complete. Where the repository could
+		// not be read, the capture counts as one that did not ask for it, unless a log depends on it.
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return failed.OutputLost || hasTrimmedLog(status.evidence)
+		},
 	},
 }
 

@@ -33,6 +33,8 @@ var SnapshotAheadOfLog = &lint.Rule{
 func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
 	inspect.RequireAssessment(pass)
 	for _, p := range pass.Health.Evidence().Durability.Partitions() {
+		lacksUptime := p.SnapshotNeedsUptime && pass.Capture.LacksRows(documents.StatusOutput, 0)
+		pass.Require(!lacksUptime, documents.StatusOutput)
 		archived := pass.Capture.Live.LatestArchived(p.ID)
 		if !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
 			// only a later status tells a new snapshot from one that predates a restore
@@ -48,14 +50,20 @@ func reportSnapshotAhead(pass *diagnosis.Pass, partition *durability.Partition) 
 		One:  "has a snapshot that is newer than its log",
 		Many: "have snapshots that are newer than their logs",
 	}
-	pass.ReportAs(says, lint.Finding{
+	finding := lint.Finding{
 		Subject: lint.Subject{Partition: &partition.ID},
 		Observed: fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d",
 			partition.SnapshotLSN, partition.Log.ID, partition.Tail),
 		Expected: fmt.Sprintf("a snapshot up to LSN %d or less", partition.Tail),
 		Why: "Either the logs were restored from an older backup, or a copy of the cluster wrote the snapshot. " +
-			"Restate discards new snapshots, and a replica that starts " +
-			"from this snapshot mixes two histories and loses acknowledged writes.",
+			"Restate discards new snapshots until the log has outgrown this one, and a replica that starts " +
+			"from it mixes two histories and loses acknowledged writes.",
 		Pos: snapshotPos(capture.Repository.Get(partition.ID), capture.Live.LatestArchived(partition.ID)),
-	})
+	}
+	if partition.SnapshotLSN <= partition.Tail {
+		finding.Observed = fmt.Sprintf("snapshot up to LSN %d, made before log %d had that record",
+			partition.SnapshotLSN, partition.Log.ID)
+		finding.Expected = "a snapshot that was made from this log"
+	}
+	pass.ReportAs(says, finding)
 }

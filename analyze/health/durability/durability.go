@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -60,7 +61,8 @@ type Model struct {
 	firstWorker        cluster.NodeID                // see the function firstWorker
 	draining           map[cluster.NodeID]bool       // by worker
 	repositories       repositories
-	retainsOneSnapshot bool // all workers keep one snapshot, so the archived LSN is the newest
+	retainsOneSnapshot bool      // all workers keep one snapshot, so the archived LSN is the newest
+	slowestClock       time.Time // see findSlowestClock
 	partitions         []*Partition
 	lostCounts         map[*snapshots.Segment]int // see countLostInAdvance
 	// members holds the result of nodes.Member for each registered node.
@@ -71,7 +73,7 @@ type Model struct {
 // state "starting". It must return true if the replica has not yet had enough time to open its
 // partition store (its local database).
 func New(capture *evidence.Capture, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) *Model {
-	model := &Model{capture: capture, Foreign: findForeignDirectories(capture)}
+	model := &Model{capture: capture, Foreign: findForeignDirectories(capture), slowestClock: findSlowestClock(capture.Live)}
 	model.LogStores = inspectLogStores(capture, model.Foreign.Nodes)
 	metadata := capture.EffectiveMetadata()
 	model.nodes = metadata.Nodes

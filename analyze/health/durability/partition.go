@@ -20,10 +20,12 @@ type Sources struct {
 	SnapshotLSN cluster.LSN
 	// Tail is the highest LSN that a log server or a replica reported, or that the chain implies.
 	Tail cluster.LSN
-	// SnapshotAheadOfLog is true if the newest snapshot is beyond Tail, because the cluster was
-	// restored from an older backup. Restate then discards new snapshots. Once the log has passed
-	// the snapshot, a new replica imports it and silently mixes both histories.
+	// SnapshotAheadOfLog is true if the newest snapshot has records that the log lacks, because the
+	// cluster was restored from an older backup. Until Tail has passed the snapshot, Restate discards
+	// new snapshots. From then on, a new replica imports it and silently mixes both histories.
 	SnapshotAheadOfLog bool
+	// SnapshotNeedsUptime is true if SnapshotAheadOfLog depends on an uptime that the capture lacks.
+	SnapshotNeedsUptime bool
 	// AheadOfLog are the nodes whose replicas are parked because they applied records beyond the
 	// tail that they found, in ascending order. The log may have lost these records.
 	AheadOfLog []cluster.NodeID
@@ -97,7 +99,8 @@ func (m *Model) newPartition(
 		return &Partition{Sources: sources}
 	}
 	sources.Tail = sources.findTail()
-	sources.SnapshotLSN, sources.SnapshotAheadOfLog = sources.findSnapshot(sources.Tail)
+	lsn, isAhead := sources.findSnapshot(sources.Tail)
+	sources.SnapshotLSN, sources.SnapshotAheadOfLog, sources.SnapshotNeedsUptime = lsn, isAhead == Yes, isAhead == Unknown
 
 	partition := &Partition{
 		Sources:         sources,

@@ -11,9 +11,9 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// findSnapshot returns the values of SnapshotLSN and SnapshotAheadOfLog for a log that ends at
-// tail.
-func (s *Sources) findSnapshot(tail cluster.LSN) (lsn cluster.LSN, isAheadOfLog bool) {
+// findSnapshot returns the value of SnapshotLSN for a log that ends at tail, and whether that snapshot
+// belongs to another history: see SnapshotAheadOfLog and SnapshotNeedsUptime.
+func (s *Sources) findSnapshot(tail cluster.LSN) (lsn cluster.LSN, isAheadOfLog Tristate) {
 	capture := s.model.capture
 	latest := capture.Repository.Get(s.ID)
 	archived := capture.Live.LatestArchived(s.ID)
@@ -23,15 +23,22 @@ func (s *Sources) findSnapshot(tail cluster.LSN) (lsn cluster.LSN, isAheadOfLog 
 	switch {
 	case latest != nil && integrity.FindSnapshotDefect(capture, latest) == "":
 		lsn = latest.MinAppliedLSN
-		// The repository may have been captured later than the tables.
-		hasTimestamps := capture.Live != nil && !latest.CreatedAt.IsZero()
-		if hasTimestamps && capture.Live.Time.Sub(latest.CreatedAt) > maxClockDifference {
-			takenBeforeTail = true
-		}
+		takenBeforeTail = takenBeforeTail || s.isListedSnapshotOld()
 	case latest == nil && archived != nil && !s.isAbsentFromRepository():
 		lsn = archived.ArchivedLSN
 	}
-	return lsn, lsn > tail && takenBeforeTail && s.isTailCurrent()
+	if lsn > tail && takenBeforeTail && s.isTailCurrent() {
+		return lsn, Yes
+	}
+	return lsn, s.isSnapshotAbandoned(lsn)
+}
+
+// isListedSnapshotOld reports whether the newest snapshot in the captured repository was created
+// before the tables were queried. The repository may have been captured later than the tables.
+func (s *Sources) isListedSnapshotOld() bool {
+	live, latest := s.model.capture.Live, s.model.capture.Repository.Get(s.ID)
+	hasTimestamps := live != nil && latest != nil && !latest.CreatedAt.IsZero()
+	return hasTimestamps && live.Time.Sub(latest.CreatedAt) > maxClockDifference
 }
 
 // The status of a replica can be some seconds old. These constants bound how much its log may have

@@ -30,15 +30,32 @@ var nodeRepairActions = []definition{
 			"Then start them all, and check that a new capture does not report no-snapshot-repository. " +
 			"Only then create snapshots with this command. " +
 			"The first attempt may fail while the partitions start.",
-		restartBan: "Do not restart single workers, and do not add one.",
-		command:    snapshotAllCommand,
-		warning: "Do not restart single workers or add one before this step is done: " +
-			"a new replica would start from the wrong snapshot, and lose acknowledged writes.",
+		restartBan:   "Do not restart single workers, and do not add one.",
+		command:      snapshotAllCommand,
+		warning:      wrongSnapshotWarning,
 		verification: verifySnapshotted,
 
 		requires:       requires(livenessIsKnown, restartIsAllowed),
 		effect:         effects(sharesRepository, snapshotsAllPartitions),
 		takesDown:      stopsWorkers,
+		forbidsRestart: ofAnyNode, restartLosesWrites: true,
+	},
+	// ReplaceSnapshots takes the place of AbandonSnapshots once the logs have outgrown the snapshots of
+	// Args.Partitions. It snapshots all partitions, because a capture need not show all that are affected.
+	{
+		kind: actions.ReplaceSnapshots, phase: phaseSnapshotBeforeRestart, isMaintenance: true,
+		do: "Replace the snapshots of {partition}: " +
+			"they have records that the logs lack, as after a restore from an older backup. " +
+			"First copy the snapshot repository to another location: Restate deletes the old snapshots, " +
+			"which may have the only copy of the writes after the backup. Then create new ones with this command.",
+		restartBan: "Do not restart single workers, and do not add one.",
+		command:    snapshotAllCommand,
+		warning:    wrongSnapshotWarning,
+		verification: verifySnapshotted +
+			" Go on only if a new capture does not report snapshot-ahead-of-log.",
+
+		requires:       requires(repositoryIsShared),
+		effect:         snapshotsAllPartitions,
 		forbidsRestart: ofAnyNode, restartLosesWrites: true,
 	},
 	// CreateMissingSnapshots applies to Args.Partitions, whose snapshots are missing, unusable or

@@ -419,10 +419,11 @@ func (d *definition) downtime(model *model, nodes []cluster.NodeID) actions.Down
 
 // mayLeadToSeal reports whether the action may cause Restate to seal a log. That is assumed of
 // every change to the running cluster, because almost any change can move a leader, which then
-// seals its log. The exceptions are independent actions, those that only preserve, and
-// CreateMissingSnapshots.
+// seals its log. The exceptions are independent actions, those that only preserve, and those that
+// only create snapshots.
 func (d *definition) mayLeadToSeal() bool {
-	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && d.kind != actions.CreateMissingSnapshots
+	onlySnapshots := d.kind == actions.CreateMissingSnapshots || d.kind == actions.ReplaceSnapshots
+	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && !onlySnapshots
 }
 
 // beginsSeal reports whether the step makes Restate seal logs that may be serving, so that it needs

@@ -141,7 +141,7 @@ func (m *model) workerShortage(args message.Args) *remedies.Shortage {
 // belong to its log. Any change of the partition replication can give a partition new replicas.
 var newReplicasKeepWrites = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(!model.newReplicaLosesWrites() || model.hasDone(actions.AbandonSnapshots))
+		return yesIf(!model.newReplicaLosesWrites() || model.hasDone(actions.AbandonSnapshots, actions.ReplaceSnapshots))
 	},
 	establish: snapshotsMatchLogs.establish,
 	refusal: says("A new replica would start from a snapshot that is newer than its log, " +

@@ -24,6 +24,9 @@ const SnapshotTimeoutOption = "--request-timeout 3600000"
 // seeSnapshotGuide refers to the section of the guide that explains snapshots and trims in detail.
 const seeSnapshotGuide = "See `" + guideCommand + "/taking-snapshots`."
 
+const wrongSnapshotWarning = "Do not restart single workers or add one before this step is done: " +
+	"a new replica would start from the wrong snapshot, and lose acknowledged writes."
+
 const unusedPrefixInstruction = "Use a prefix that no other cluster uses or has used."
 
 // correctionNeedsRestart is a sentence of the check that follows a round of restarts (see
@@ -324,10 +327,10 @@ func RepositoryActions(status *health.Status) actions.List {
 // node restarts would import that snapshot, and Restate discards new snapshots meanwhile.
 var snapshotsMatchLogs = establishedBy("Some snapshots are newer than their logs.",
 	func(model *model, _ message.Args) actions.List {
-		if model.hasDone(actions.AbandonSnapshots) {
+		if model.hasDone(actions.AbandonSnapshots, actions.ReplaceSnapshots) {
 			return nil
 		}
-		return actions.AbandonSnapshots.UnlessEmpty(message.Partitions(model.snapshotsAhead()...))
+		return remedies.WrongSnapshotActions(model.status.Evidence(), model.snapshotsAhead())
 	})
 
 func (m *model) snapshotsAhead() []cluster.PartitionID {

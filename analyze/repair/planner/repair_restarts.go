@@ -129,7 +129,8 @@ func (m *model) isGateClosedByRisk() bool {
 	if m.status.Has(health.RecordsUnreadable) && !lists.IsSubset(m.status.NodesWith(health.RecordsUnreadable), m.repaired) {
 		return true
 	}
-	return len(m.status.DataRisks) > 0 && !m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots)
+	return len(m.status.DataRisks) > 0 &&
+		!m.hasDone(actions.TrimLogs, actions.CreateMissingSnapshots, actions.AbandonSnapshots, actions.ReplaceSnapshots)
 }
 
 // mayRestartUngated reports whether a step may restart the given nodes although the command whatif

@@ -151,7 +151,7 @@ func (m *model) mayBeForgotten(step *placedStep) bool {
 	switch step.Action {
 	case actions.TrimLogs: // the signs of a damaged log store are only in the memory of its process
 		return m.mayTrimLackFinding() || len(data.LogStores.Short) > 0
-	case actions.CreateMissingSnapshots, actions.AbandonSnapshots:
+	case actions.CreateMissingSnapshots, actions.AbandonSnapshots, actions.ReplaceSnapshots:
 		// Once the destinations agree, no capture shows which repository has a snapshot.
 		hasSnapshotOrTrim := func(p *durability.Partition) bool { return p.Trimmed != nil || p.SnapshotLSN > 0 }
 		return step.origin.Stage == remedies.Repair || len(data.PartitionsWhere(hasSnapshotOrTrim)) > 0

@@ -36,10 +36,19 @@ func ProtectDataActions(facts *sim.ClusterEvidence, ids ...cluster.PartitionID) 
 	return slices.Concat(
 		actions.PreservePartitionStores.UnlessEmpty(preserve),
 		actions.RecallDrainedWorker.UnlessEmpty(message.Nodes(lists.SortedUnion(needs.workersToRecall)...)),
-		actions.AbandonSnapshots.UnlessEmpty(message.Partitions(needs.snapshotAhead...)),
+		WrongSnapshotActions(facts, needs.snapshotAhead),
 		actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(needs.snapshotMissing...)),
 		remains,
 	)
+}
+
+// WrongSnapshotActions returns the action that ends the use of the snapshots of the given partitions,
+// which have records that their logs lack. It returns nil if no partitions are given.
+func WrongSnapshotActions(facts *sim.ClusterEvidence, ids []cluster.PartitionID) actions.List {
+	if len(ids) > 0 && facts.Durability.CanReplaceSnapshots() {
+		return actions.List{actions.ReplaceSnapshots.For(message.Partitions(ids...))}
+	}
+	return actions.AbandonSnapshots.UnlessEmpty(message.Partitions(ids...))
 }
 
 // KeepLastCopiesAction returns the action that takes the place of any repair which would stop a node

@@ -24,7 +24,8 @@ var (
 // cluster may need it before any snapshot is possible.
 func (r *replay) createsStuckReplica(step *actions.Step) bool {
 	mayLackRecords := r.Has(health.LastCopiesMissing) || r.Has(health.RecordsLost)
-	isSupplied := r.did(actions.CreateMissingSnapshots, actions.AbandonSnapshots, actions.TrimLogs,
+	isSupplied := r.did(actions.CreateMissingSnapshots, actions.AbandonSnapshots, actions.ReplaceSnapshots,
+		actions.TrimLogs,
 		actions.StartRemovedNode, actions.RestoreOldDisk, actions.EnableLogServerReads, actions.RestoreNodeName)
 	if !mayLackRecords || isSupplied {
 		return false

@@ -493,6 +493,8 @@ var scenarios = []scenario{
 	// Snapshots and trims.
 	{name: "trimmed-beyond-snapshot", nodes: 3, run: repairs("trim-gap"), setUp: (*operator).trimBeyondSnapshot},
 	{name: "backup-older-than-snapshots", nodes: 3, run: repairs("snapshot-ahead-of-log"), setUp: (*operator).restoreOldBackup},
+	{name: "logs-outgrow-snapshots", nodes: 3, setUp: outgrowsSnapshots(0, 1, 2, 3), run: endsOldSnapshots(actions.ReplaceSnapshots)},
+	{name: "some-logs-outgrow-snapshots", nodes: 3, setUp: outgrowsSnapshots(0, 1), run: endsOldSnapshots(actions.AbandonSnapshots)},
 	{name: "long-chains", nodes: 3, run: repairs("log-not-trimmed"), setUp: (*operator).growChains},
 	{name: "foreign-snapshots", nodes: 1, run: repairs(""), setUp: func(op *operator) {
 		op.mustRun("snapshots create")

@@ -163,7 +163,10 @@ func (op *operator) setLogReplication(copies int) {
 
 // restoreOldBackup restores all nodes from a backup that is older than the newest snapshots. The
 // writes after the backup bypass the ledger, because the restore discards them.
-func (op *operator) restoreOldBackup() {
+func (op *operator) restoreOldBackup() { op.restoreOldBackupAfter(0) }
+
+// restoreOldBackupAfter is like restoreOldBackup, with a delay between the snapshots and the restore.
+func (op *operator) restoreOldBackupAfter(delay time.Duration) {
 	backup := func(id int) string { return op.Dir(id) + ".backup" }
 	op.restartTogether(func(id int) {
 		if err := os.CopyFS(backup(id), os.DirFS(op.Dir(id))); err != nil {
@@ -173,6 +176,7 @@ func (op *operator) restoreOldBackup() {
 	op.WaitHealthy()
 	op.Load(1000)
 	op.mustRun("snapshots create")
+	time.Sleep(delay)
 	op.restartTogether(func(id int) {
 		if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(backup(id), op.Dir(id))); err != nil {
 			op.t.Fatal(err)

@@ -125,6 +125,8 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 	case actions.AbandonSnapshots, actions.CheckSnapshotDestination, actions.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
+	case actions.ReplaceSnapshots:
+		op.bucket.download(op.t)
 	case actions.RestoreOldDisk, actions.AttachOwnDisks, actions.StartOnOriginalDisk:
 		for _, id := range step.Nodes() {
 			if !op.node(id).diskLost {

@@ -265,6 +265,27 @@ func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 	}
 }
 
+// A step that starts new replicas, or trims up to a snapshot, must follow the new snapshots.
+func TestPlan_ReplacesOutgrownSnapshotsFirst(t *testing.T) {
+	status := health.Assess(testcapture.Open(t, "repositories/logs-outgrew-snapshots/with-bucket.tar.gz"))
+	for _, action := range []actions.Action{
+		actions.TrimLogs.For(message.Logs(0)),
+		actions.RestartNodes.For(message.Nodes(2)),
+		actions.DrainWorker.For(message.Nodes(2)),
+		actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 3}}),
+	} {
+		t.Run(string(action.Kind), func(t *testing.T) {
+			planned := actionsOf(stepsFor(status, action))
+			if !precedes(planned, actions.ReplaceSnapshots, action.Kind) {
+				t.Errorf("the plan is %v, want %s before %s", planned, actions.ReplaceSnapshots, action.Kind)
+			}
+			if slices.Contains(planned, actions.AbandonSnapshots) {
+				t.Errorf("the plan is %v, want no stop of all workers", planned)
+			}
+		})
+	}
+}
+
 // Restate 1.7.3 renamed the subcommand.
 func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 	for release, want := range map[string]string{"1.6.2": "partitions leader unfreeze", "1.7.12": "partitions leadership unfreeze"} {

@@ -1138,11 +1138,22 @@
 # Restate 1.7.12: three nodes were started on copies of their volumes, which lost 737 of 825 writes. The bucket kept its later snapshots.
 # In the last capture the logs have grown past them. A clean stop of N2 then lost 346 of 924 writes.
 - run: diff restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T232957Z restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T233050Z
+  exit: [0]
+  says: ['Before and after: AVAILABLE, DATA AT RISK']
+
+- run: timeline restores/log-outgrows-snapshot.tar.zst
+  exit: [0]
+  json: {'incidents.#(impact=="data-at-risk")#.ending': [ongoing]}
+
+# The same, if the uptimes do not prove that the snapshots are older than their records.
+- run: diff restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T232957Z restores/log-outgrows-snapshot.tar.zst/captures/prod-20270104T233050Z
+  edit: [{files: status.txt, replace: ' 2m  ', with: ' 2h  '}]
   exit: [1]
   json: {'findings.#(rule=="snapshot-ahead-of-log")#.doubt': [snapshot-not-replaced]}
   says: ['DATA MAY STILL BE AT RISK']
 
 - run: timeline restores/log-outgrows-snapshot.tar.zst
+  edit: [{files: status.txt, replace: ' 2m  ', with: ' 2h  '}]
   exit: [0]
   json: {'incidents.#(impact=="data-at-risk")#.ending': [undecided], 'incidents.#(impact=="older-metadata")#.impact': [older-metadata]}
   says: ['writes may be lost', 'must not be used']

@@ -256,3 +256,41 @@
   edit: [{files: capture.json, replace: '("command": "aws s3 ls [^"]*)",', with: '${1}orders/", "exit": 1,'}]
   exit: [1]
   says: ['DATA AT RISK']
+
+# Restate 1.8.1 was restored from a backup, and its logs have grown past the snapshots of the abandoned
+# history. A stop of N2 then lost 322 of 480 acknowledged writes.
+- run: check logs-outgrew-snapshots/with-bucket.tar.gz
+  exit: [1]
+  json: {'captures.0.health.data_risks.#.partition': [0, 1, 2, 3], 'captures.0.health.data_risks.0.records': null}
+  says: ['snapshot-ahead-of-log', 'First copy the snapshot repository']
+  never: ['Stop all workers']
+- run: whatif --without N2 logs-outgrew-snapshots/with-bucket.tar.gz
+  exit: [1]
+
+# The same capture without --snapshots. The replica set of partition 0 has changed since the restore.
+- run: check logs-outgrew-snapshots/without-bucket.tar.gz
+  exit: [1]
+  json: {'captures.0.health.data_risks.#.partition': [1, 2, 3]}
+- run: whatif --without N2 logs-outgrew-snapshots/without-bucket.tar.gz
+  exit: [1]
+
+# The same, if the status has no uptimes.
+- run: whatif --without N2 logs-outgrew-snapshots/with-bucket.tar.gz
+  edit: [{files: capture.json, replace: '(3000 status", [^}]*"exit": )0', with: '${1}1'}, {files: status.txt, replace: '(?s).+', with: ''}]
+  exit: [3]
+
+# One log is still behind its snapshot, so Restate would discard a new one.
+- run: check logs-outgrew-snapshots/with-bucket.tar.gz
+  edit: [{files: latest.json, replace: '"min_applied_lsn": 607', with: '"min_applied_lsn": 6070'}]
+  exit: [1]
+  says: ['Stop all workers']
+  never: ['First copy the snapshot repository']
+
+# After such a restore and `restatectl snapshots create`, the same stop lost none of 320 writes.
+- run: whatif --without N2 logs-outgrew-snapshots/replaced.tar.gz
+  exit: [0]
+
+# A restored cluster with untrimmed logs. The folder of the bucket was deleted from the capture. With
+# that folder, the answer was NO.
+- run: whatif --without N2 listed-bucket-is-missing.tar.gz
+  exit: [3]
