@@ -68,7 +68,8 @@ type CaptureRecord struct {
 	hasFailedListing   bool // one of them failed
 	hasBucketListing   bool // one of them succeeded, and listed a bucket, not a directory
 	hasDoubtfulListing bool // one of them printed an error, or was not asked for all files
-	hasDownload        bool // files of a snapshot repository were requested too
+
+	copiesSnapshotFiles bool // the script also copied each latest.json, which its early versions did not
 
 	lostEncoding documents.Kind // see FirstWithLostEncoding
 

@@ -158,7 +158,10 @@ const unknownColumnError = "No field named"
 func (rec *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	identity := entry.identifyRequest()
 	rec.addFailure(identity, request, entry.error.String())
-	rec.hasDownload = rec.hasDownload || identity.Reason == DownloadFailed // which marks any download
+	// A download has that reason even if it succeeds. The copy from a directory has no entry of its own.
+	if identity.Reason == DownloadFailed || strings.HasSuffix(entry.command.String(), " -exec ls -ln {} +") {
+		rec.copiesSnapshotFiles = true
+	}
 	hasOutput := !request.Failed && !entry.empty.Bool() && identity.Reason != DownloadFailed
 	if identity.Kind != "" && hasOutput && len(rec.answered) < text.MaxElements {
 		rec.answered = append(rec.answered, identity)
@@ -474,9 +477,7 @@ func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 	}
 	hasNamedSamples := slices.ContainsFunc(c.Record.answered, hasSample)
 	hasListing := c.Repository != nil && (c.Repository.HasListing || len(c.scriptListings()) > 0)
-	// The script copies each latest.json from a directory, and records its download from a bucket.
-	wasCopied := !c.Record.hasBucketListing || c.Record.hasDownload
-	lacksLatest := hasListing && wasCopied && !c.LacksRows(documents.SnapshotRepository, 0) &&
+	lacksLatest := hasListing && c.Record.copiesSnapshotFiles && !c.LacksRows(documents.SnapshotRepository, 0) &&
 		c.Repository.LacksListedLatest()
 	return func(request *FailedRequest) bool {
 		switch name := request.fileName(); {

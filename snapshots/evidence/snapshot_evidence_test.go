@@ -3,6 +3,7 @@ package evidence_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
@@ -42,26 +43,28 @@ func TestFailedRequests_HaveRepositoryFilesThatWereCapturedAndLost(t *testing.T)
 			"2026-12-26 12:00:00 900 prod/0/lsn_00000000000000000007-snap_1/metadata.json\n"
 		latest = `{"version":"V1","partition_id":0,"cluster_name":"c","node_name":"n1","created_at":"2026-12-26T12:00:00Z",` +
 			`"snapshot_id":"snap_1","min_applied_lsn":7,"path":"lsn_00000000000000000007-snap_1"}`
-		record = `{"captured_at":"2026-12-26T12:01:00Z","restatectl_version":"restatectl 1.7.12","asked":[` +
-			`{"command":"aws s3 ls --recursive s3://b/prod/","exit":%d},{"command":%q,"exit":%d}]}`
-		download = "aws s3 cp --recursive s3://b/prod/ bucket"
+		record   = `{"captured_at":"2026-12-26T12:01:00Z","restatectl_version":"restatectl 1.7.12","asked":[%s]}`
+		list     = `{"command":"aws s3 ls --recursive s3://b/prod/","exit":0}`
+		download = `,{"command":"aws s3 cp --recursive s3://b/prod/ bucket","exit":0}`
 	)
+	failed := func(request string) string { return strings.Replace(request, `"exit":0`, `"exit":255`, 1) }
 	for name, test := range map[string]struct {
-		listingExit, nextExit int
-		next, listing, latest string
-		isLost                bool
+		requests, listing, latest string
+		isLost                    bool
 	}{
-		"complete":               {0, 0, download, listing, latest, false},
-		"folder deleted":         {0, 0, download, "", "", true},
-		"listing deleted":        {0, 0, download, "", latest, true},
-		"latest.json deleted":    {0, 0, download, listing, "", true},
-		"download has failed":    {0, 1, download, listing, "", false},
-		"nothing was downloaded": {0, 0, "ls -la data", listing, "", false},
-		"listing was refused":    {255, 1, download, "", "", false},
+		"complete":                           {list + download, listing, latest, false},
+		"folder deleted":                     {list + download, "", "", true},
+		"listing deleted":                    {list + download, "", latest, true},
+		"latest.json deleted":                {list + download, listing, "", true},
+		"download failed":                    {list + failed(download), listing, "", false},
+		"listing failed":                     {failed(list) + failed(download), "", "", false},
+		"bucket was only listed":             {list, listing, "", false},
+		"directory was only listed":          {`{"command":"find /b/prod","exit":0}`, listing, "", false},
+		"latest.json of a directory deleted": {`{"command":"find /b/prod/ -type f -exec ls -ln {} +","exit":0}`, listing, "", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{
-				"capture.json":             fmt.Sprintf(record, test.listingExit, test.next, test.nextExit),
+				"capture.json":             fmt.Sprintf(record, test.requests),
 				"restatectl/sql-logs.json": sampledLogs,
 			}
 			for path, content := range map[string]string{"snapshots/b.txt": test.listing, "snapshots/b/0/latest.json": test.latest} {
