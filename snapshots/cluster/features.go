@@ -87,6 +87,18 @@ const (
 	MetadataInGCS
 	// DefaultSnapshotInterval means that a snapshot interval is set by default.
 	DefaultSnapshotInterval
+	// AddressLists means that a node can advertise lists of addresses. Such a release decodes more
+	// forms of addresses in the nodes configuration, and validates those in its settings.
+	AddressLists
+	// EvenlySpacedBuckets means that nodes can decode the cluster feature
+	// evenly-spaced-service-buckets.
+	EvenlySpacedBuckets
+	// UnquotedZeroDuration means that a duration that may be zero also accepts the number 0.
+	UnquotedZeroDuration
+	// NoMetadataStoreFlag means that the server rejects the flag --metadata-store-address.
+	NoMetadataStoreFlag
+	// RaisesInvocationMemory means that a server raises a low per-invocation-memory-limit.
+	RaisesInvocationMemory
 	// WritesCompactSchema means that nodes write the schema registry in its compact encoding by
 	// default, without an option that enables it.
 	WritesCompactSchema
@@ -126,6 +138,11 @@ var featureTable = [...]Release{
 	IgnoresAdaptiveWindow:    {1, 8, 0, ""},  // release notes of 1.8
 	MetadataInGCS:            {1, 8, 0, ""},  // release notes of 1.8.0; 1.7.12 exits
 	DefaultSnapshotInterval:  {1, 8, 2, ""},  // release notes after 1.8.1
+	AddressLists:             {1, 8, 2, ""},  // Restate's sources
+	EvenlySpacedBuckets:      {1, 8, 2, ""},  // Restate's sources
+	UnquotedZeroDuration:     {1, 8, 2, ""},  // Restate's sources
+	NoMetadataStoreFlag:      {1, 8, 2, ""},  // Restate's sources
+	RaisesInvocationMemory:   {1, 8, 2, ""},  // Restate's sources
 	WritesCompactSchema:      {1, 9, 0, ""},  // release notes of 1.8
 }
 
