@@ -6,6 +6,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -13,8 +14,14 @@ import (
 // the servers ignore the document if one of these is invalid. The rules were measured with Restate
 // 1.8.1. An omitted key is accepted, because people write exports by hand.
 
-// clusterFeatures are the values of "features" in the nodes configuration that Restate can decode.
-var clusterFeatures = []string{"controlled-idempotent-sharding", "unknown"}
+// clusterFeatures returns the values of "features" in the nodes configuration that the newest of
+// the given nodes can decode.
+func clusterFeatures(nodes []*Node) []string {
+	if slices.ContainsFunc(nodes, func(node *Node) bool { return node.Release.Has(cluster.EvenlySpacedBuckets) }) {
+		return []string{"controlled-idempotent-sharding", "evenly-spaced-service-buckets", "unknown"}
+	}
+	return []string{"controlled-idempotent-sharding", "unknown"}
+}
 
 // checkPositive records an anomaly unless v is omitted, or an integer above 0. That is the form of
 // timestamps and of the cluster fingerprint.
@@ -38,8 +45,12 @@ func checkAddress(v text.Value) {
 	}
 }
 
-// IsAddress reports whether Restate can decode the address of a node: a Unix socket, a URI, or only
-// the authority or the path of a URI. The node need not be reachable there.
+// PathAddressPattern matches the forms of a node's address that only Restate 1.8.2 and later can
+// decode, such as "grpc+unix:/path".
+var PathAddressPattern = text.LazyRegexp(`^\s*(?:grpc\+unix:|[A-Za-z][A-Za-z0-9+.-]*:/(?:[^/]|$))`)
+
+// IsAddress reports whether every release can decode the address of a node: a Unix socket, a URI,
+// or only the authority or the path of a URI. The node need not be reachable there.
 func IsAddress(address string) bool {
 	if strings.HasPrefix(address, "unix:") {
 		return true
@@ -65,7 +76,7 @@ func IsAddress(address string) bool {
 }
 
 // dropIncidentalAnomalies forgets the anomalies of this file if the cluster runs a newer release
-// than restate-lint knows. For example, Restate 1.8.2 adds forms of addresses.
+// than restate-lint knows. Such a release may add values, as Restate 1.8.2 did for addresses.
 func (s *Snapshot) dropIncidentalAnomalies() {
 	if s.NewerRelease().IsZero() {
 		return

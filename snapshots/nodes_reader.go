@@ -49,8 +49,9 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 			checkPositive(v)
 		}
 	}
+	known := clusterFeatures(n.nodes)
 	for feature := range d.Fields.NotNull("features", "feature", false, &n.FeaturesPos).Elements(text.MaxElements) {
-		n.Features = append(n.Features, text.Enum(feature.Incidental(), clusterFeatures, ""))
+		n.Features = append(n.Features, text.Enum(feature.Incidental(), known, ""))
 	}
 	n.decodeNameLookup(d)
 	return n
@@ -155,12 +156,6 @@ func (node *Node) decode(fields *text.Object) {
 	node.NamePos = name.Pos()
 	address := fields.NotNull("address", "address", false, &node.AddressPos)
 	node.Address = address.Text()
-	if !fields.InRow() {
-		if address.Type == gjson.String && utf8.ValidString(address.Str) { // anything else was reported
-			checkAddress(address)
-		}
-		checkAddress(fields.Optional("ctrl_address", "control address", nil))
-	}
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationPos = generation.Pos()
 	run, ok := documents.DecodeGenerationalNodeID(generation)
@@ -185,6 +180,24 @@ func (node *Node) decode(fields *text.Object) {
 	release := fields.NotNull("binary_version", "binary version", false, &node.ReleasePos)
 	node.Release = documents.DecodeRelease(release)
 	node.markUnread(FieldRelease, !release.IsOmitted() && !release.InRow() && node.Release.IsZero())
+	if !fields.InRow() {
+		checkAddresses(address, fields.Optional("ctrl_address", "control address", nil), node.Release)
+	}
+}
+
+// checkAddresses records an anomaly for each address of a node that its release cannot decode. Since
+// Restate 1.8.2, an invalid control address counts as absent, as does an invalid entry of the lists
+// "addresses" and "ctrl_addresses". Those lists are not read, because they vanish and come back
+// whenever an older node or a metadata server rewrites the document.
+func checkAddresses(address, control text.Value, release cluster.Release) {
+	isLenient := release.Has(cluster.AddressLists)
+	isNewForm := isLenient && PathAddressPattern().MatchString(address.Str)
+	if address.Type == gjson.String && utf8.ValidString(address.Str) && !isNewForm { // else it was reported, or is valid
+		checkAddress(address)
+	}
+	if !isLenient {
+		checkAddress(control)
+	}
 }
 
 // markUnread adds field to node.Unread if isUnread is set.

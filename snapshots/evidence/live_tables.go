@@ -124,6 +124,9 @@ var partitionColumns = text.ColumnMap{
 // detectTable returns the table that the row belongs to, or nil for an unknown table.
 func detectTable(row *rowCells) *tableSpec {
 	has := func(name string) bool { return row.Cell(name).Exists() }
+	if has("partition_id") && has("report") { // see addProcessor; such a row may have no other column
+		return tableOfKind(documents.LiveProcessors)
+	}
 	for i := range tableSpecs {
 		spec := &tableSpecs[i]
 		if !slices.ContainsFunc(spec.noneOf, has) && slices.ContainsFunc(spec.anyOf, has) &&
@@ -138,7 +141,13 @@ func tableOfKind(kind documents.Kind) *tableSpec {
 	return &tableSpecs[slices.IndexFunc(tableSpecs, func(t tableSpec) bool { return t.kind == kind })]
 }
 
+// addProcessor adds a row of the table partition_state. The second query engine of Restate 1.8.2
+// also has rows for the replicas that did not report, and marks them in the column "report". They
+// are skipped, since the default engine omits them.
 func (l *LiveState) addProcessor(row *rowCells) bool {
+	if report := row.Cell("report").Str; report != "" && report != "reported" {
+		return true
+	}
 	node, isNode := row.nodeID()
 	partition, isPartition := row.partitionID()
 	if !isNode || !isPartition {

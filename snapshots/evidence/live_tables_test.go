@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
@@ -93,4 +95,35 @@ func summarizePartitions(s *evidence.Capture) map[string]string {
 		summary[fmt.Sprint("partition ", partition.ID)] = fmt.Sprint(partition.Start, partition.End, partition.Log)
 	}
 	return summary
+}
+
+// The rows are written after the source of the second query engine of Restate 1.8.2.
+func TestRead_SkipsReplicasThatDidNotReport(t *testing.T) {
+	const sample = `{"sampled_by":"N1","sample":1,"sampled_at":"2026-12-22T07:19:37Z",`
+	capture, err := testcapture.ReadFiles(map[string]string{
+		"sql-partition_state.json": `[{"partition_id":0,"report":"no_known_replicas"},
+			{"partition_id":1,"plain_node_id":"N2","report":"node_unavailable"},
+			{"partition_id":1,"plain_node_id":"N3","report":"not_reported"},
+			{"partition_id":1,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","report":"reported"}]`,
+		"sample-1-by-N1-leaders.json": `[` + sample + `"partition_id":0},` +
+			sample + `"partition_id":1,"gen_node_id":"N1:1","effective_mode":"leader"}]`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := capture.Mistakes(); len(got) > 0 {
+		t.Errorf("Mistakes() = %v, want none", got)
+	}
+	for _, kind := range []documents.Kind{documents.LiveProcessors, documents.ProgressSample} {
+		if !capture.IsFullyCaptured(kind) {
+			t.Errorf("IsFullyCaptured(%s) = false, want true; the gaps are %v", kind, capture.Gaps)
+		}
+	}
+	var got []string
+	for _, processor := range capture.Live.Processors {
+		got = append(got, fmt.Sprint(processor.Partition, " on ", processor.Node))
+	}
+	if want := "1 on N1:1"; strings.Join(got, ", ") != want {
+		t.Errorf("the processors are %q, want only %q", got, want)
+	}
 }

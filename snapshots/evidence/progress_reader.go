@@ -38,8 +38,8 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	if isReplica {
 		partition, isReplica = row.partitionID()
 	}
-	if logletErr != nil && !isReplica {
-		return false
+	if logletErr != nil && !isReplica { // a replica that did not report has no values: see addProcessor
+		return row.hasColumn("partition_id") && !row.hasColumn("gen_node_id") && !row.hasColumn("updated_at")
 	}
 	sample := l.progress.sample(observer, text.Uint[uint64](row.Cell("sample")))
 	if sample == nil {

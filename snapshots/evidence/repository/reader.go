@@ -210,14 +210,11 @@ func (r *Repository) addStored(document *documents.RawDocument, origin FileOrigi
 	_, exactStart := text.ExactUint(start.Result, math.MaxUint64)
 	_, exactEnd := text.ExactUint(end.Result, math.MaxUint64)
 	stored.HasRange = exactStart && exactEnd
-	// with file_keys (Restate 1.8.2), the files may be stored elsewhere
-	if document.Fields.Get("file_keys", "locations of the files").IsNull() {
-		for entry := range files.Elements(maxSnapshotFiles) {
-			if fields := entry.Object(); fields.Found {
-				name := strings.TrimPrefix(string(fields.Get("name", "name of a file").Text()), "/")
-				size := text.Uint[uint64](fields.Get("size", "size of a file"))
-				stored.Files = append(stored.Files, SnapshotFile{name, size})
-			}
+	for entry := range files.Elements(maxSnapshotFiles) {
+		if fields := entry.Object(); fields.Found {
+			name := strings.TrimPrefix(string(fields.Get("name", "name of a file").Text()), "/")
+			size := text.Uint[uint64](fields.Get("size", "size of a file"))
+			stored.Files = append(stored.Files, SnapshotFile{name, size})
 		}
 	}
 	if file, ok := documents.ParseRepositoryPath(string(document.Source.Name)); ok && file.Folder != "" {
