@@ -1,6 +1,8 @@
 package redact_test
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -87,6 +89,54 @@ func TestNew_AcceptsCasesOfAllRules(t *testing.T) {
 					t.Error(err)
 				}
 			})
+		}
+	}
+}
+
+// The inputs are written after the source of Restate 1.8.2. New fails if the copy has other findings.
+func TestNew_AcceptsAddressListsAndNewSettings(t *testing.T) {
+	const entries = `["acme.a@https://acme:47114711@acme:5122/?acme=1", "acme.b@https://acme:5122", "grpc+unix:/acme"]`
+	node := func(address string) string {
+		return `{"version":4,"cluster_name":"acme","name_lookup":{"n1":1},"features":["evenly-spaced-service-buckets"],
+			"nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"address":"` + address + `","ctrl_address":"acme acme",
+			"addresses":[{"address":"http://acme:5122/","location":"acme"}],"roles":["worker"],"binary_version":"1.8.2"}}]]}`
+	}
+	for name, test := range map[string]struct{ file, content, kept string }{
+		"list":             {"restate.toml", "advertised-addresses = " + entries, "grpc+unix:/"},
+		"string":           {"restate.toml", `ctrl-advertised-addresses = "acme.a@acme:1, acme.b@acme:1"`, ":1,"},
+		"one place twice":  {"restate.toml", `advertised-addresses = ["acme@http://acme:1", "acme@http://acme:2"]`, ":2"},
+		"invalid location": {"restate.toml", `advertised-addresses = ["acme acme@http://acme:1"]`, ":1"},
+		"variable":         {"acme.env", "RESTATE_NODE_NAME=acme\nRESTATE_ADVERTISED_ADDRESSES='" + entries + "'\n", "grpc+unix:/"},
+		"control host":     {"restate.toml", `ctrl-advertised-host = "acme:5122"`, ":5122"},
+		"compression":      {"restate.toml", `rocksdb-compression = "lz4,zstd"`, "lz4,zstd"},
+		"socket for gRPC":  {"nodes_config.json", node("grpc+unix:/acme"), "evenly-spaced-service-buckets"},
+		"any scheme":       {"nodes_config.json", node("acme:/acme"), ":/"},
+		"running setting": {"sql-config.json", `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"advertised-addresses",` +
+			`"value":` + strconv.Quote(entries) + `}]`, "advertised-addresses"},
+		"replica without a report": {"sql-partition_state.json", `[{"partition_id":0,"report":"no_known_replicas"},` +
+			`{"partition_id":1,"plain_node_id":"N1","effective_mode":"leader","report":"reported"}]`, "no_known_replicas"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out := concatFiles(redactedFiles(t, map[string]string{test.file: test.content}))
+			for _, secret := range []string{"acme", "47114711"} {
+				if strings.Contains(out, secret) {
+					t.Errorf("%s survived redaction:\n%s", secret, out)
+				}
+			}
+			if !strings.Contains(out, test.kept) {
+				t.Errorf("the copy lacks %q:\n%s", test.kept, out)
+			}
+		})
+	}
+}
+
+// The capture script cannot tell the location in such an entry from a user and a password.
+func TestNonSecretSettings_OmitsAddressLists(t *testing.T) {
+	for key, want := range map[string]bool{
+		"advertised-addresses": false, "ctrl-advertised-addresses": false, "rocksdb-compression": true,
+	} {
+		if got := slices.Contains(redact.NonSecretSettings(), key); got != want {
+			t.Errorf("NonSecretSettings() contains %s: %t, want %t", key, got, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
@@ -84,8 +85,21 @@ func (r *rewriter) redactSettingText(setting, text string) string {
 		return r.replaceMount(text)
 	case setting == "log-filter" && !strings.Contains(text, "["):
 		return r.replaceLogFilter(text)
+	case known != nil && known.Type == "entries of addresses" && !strings.HasPrefix(text, `["`):
+		return keepInvalid(text, strings.Join(lists.Map(strings.Split(text, ","), r.replaceAddressEntry), ","), isValid)
 	}
-	return keepInvalid(text, r.redactString(rule, text), isValid)
+	isValidNow := func(text string) bool { return known == nil || !known.In(cluster.NewestKnownRelease()).Rejects(text) }
+	return keepInvalid(text, keepInvalid(text, r.redactString(rule, text), isValid), isValidNow)
+}
+
+// replaceAddressEntry redacts an entry of a list such as advertised-addresses. These lists are not
+// in places.txt, so that the capture script withholds them: it cannot tell a location from a user.
+func (p *pseudonymizer) replaceAddressEntry(entry string) string {
+	prefix, address := serverconfig.CutLocation(entry)
+	if location, ok := strings.CutSuffix(prefix, "@"); ok {
+		prefix = p.replaceEach(location, ".") + "@"
+	}
+	return prefix + p.replaceAddress(address)
 }
 
 // neverSecretPattern matches values that cannot be secrets, including those that servers print in

@@ -60,7 +60,9 @@ func compareWithRunningNodes(
 	isReported := slices.ContainsFunc(live.Settings, func(s evidence.Setting) bool { return appliesTo(s.Node) })
 	pass.Require(isReported, documents.LiveConfig)
 	for setting, value := range config.All() {
-		if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Capture, setting) {
+		mayBeRaised := setting == "worker.invoker.per-invocation-memory-limit" &&
+			releaseForConfig(pass, config).Has(cluster.RaisesInvocationMemory)
+		if mayBeRaised || slices.Contains(perNodeSettings, setting) || isOverridden(pass.Capture, setting) {
 			continue
 		}
 		for _, running := range live.SettingsOf(setting) {
@@ -114,7 +116,8 @@ func matchesConfiguredValue(running *evidence.Setting, value any) (same, known b
 	case bool:
 		return running.HasValue(strconv.FormatBool(value)), true
 	case int64:
-		if running.HasValue(strconv.FormatInt(value, 10)) {
+		isZeroDuration := value == 0 && running.HasValue("0s")
+		if isZeroDuration || running.HasValue(strconv.FormatInt(value, 10)) {
 			return true, true
 		}
 		return value >= 0 && running.HasValue(serverconfig.FormatSize(uint64(value))), true

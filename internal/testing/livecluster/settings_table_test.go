@@ -29,11 +29,34 @@ type tableUpdate struct {
 	rows    map[string][]string // name, type, since, until, new name, flag
 }
 
-// addRelease returns the settings table extended by release.
+// takeRowsFromSource returns the rows of table_from_source.tsv that a server of the given release can
+// confirm, and what remains of that file without them and without the release.
+func takeRowsFromSource(table string, release cluster.Release) (taken, remaining string) {
+	head, rest, _ := strings.Cut(table, "\n")
+	columns := head[:strings.LastIndexByte(head, '\t')+1]
+	unmeasured := strings.Fields(head[len(columns):])
+	isCovered := !slices.ContainsFunc(unmeasured, func(name string) bool {
+		fromSource, _ := cluster.ParseRelease(name)
+		return fromSource.Compare(release) > 0
+	})
+	unmeasured = slices.DeleteFunc(unmeasured, func(name string) bool { return name == release.String() })
+	remaining = columns + strings.Join(unmeasured, " ") + "\n"
+	for row := range strings.Lines(rest) {
+		if isCovered && row[0] != '#' {
+			taken += row
+		} else {
+			remaining += row
+		}
+	}
+	return taken, remaining
+}
+
+// addRelease returns the settings table extended by release. Of two rows for one setting, the later
+// one counts.
 func (o *oracle) addRelease(table string, release cluster.Release) string {
 	head, rest, _ := strings.Cut(table, "\n")
 	r := &tableUpdate{oracle: o, version: release.String(), words: o.extractNames(), rows: make(map[string][]string)}
-	_, newest := serverconfig.TestedRange()
+	newest := slices.MaxFunc(serverconfig.TestedReleases(), cluster.Release.Compare)
 	if release.Compare(newest) < 0 {
 		r.until = r.version
 	}
@@ -52,17 +75,19 @@ func (o *oracle) addRelease(table string, release cluster.Release) string {
 		*list = slices.Compact(*list)
 	}
 
-	known := settingNames(o)
+	known := slices.DeleteFunc(settingNames(), func(name string) bool { return r.rows[name] == nil })
 	read := make(map[string]bool)
 	forEachParallel(known, func(name string) {
 		s, row := serverconfig.LookupSetting(name), r.rows[name]
-		reads, now := o.reads(s, wrongValue(s, 0))
+		reads, now := o.reads(s, wrongValue(s.In(release), 0))
 		row[4] = cmp.Or(row[4], now)
 		switch {
 		case reads && release.Compare(s.Since) < 0:
 			row[2] = r.version
 		case reads && !s.Until.IsZero() && release.Compare(s.Until) > 0:
 			row[3] = r.until
+		case !reads && s.Since == release:
+			o.Errorf("%s was taken from the source, but the server does not read it", name)
 		case !reads && r.until == "":
 			row[3] = cmp.Or(row[3], newest.String())
 		}

@@ -4,6 +4,7 @@ package livecluster
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"os"
@@ -20,6 +21,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -66,6 +68,9 @@ var validValues = map[string]string{
 	"address":           `"http://host:5122"`,
 	"list of addresses": `["http://host:5122"]`, "ip": `"127.0.0.1"`, "ip:port": `"127.0.0.1:5122"`, "rate": `"5/s"`,
 	"region.zone": `"region.zone"`, "replication": "2",
+	"duration or 0": `"10s"`, "host": `"host"`, "address for HTTP": `"http://host:5122"`,
+	"list of gRPC addresses": `["http://host:5122"]`, "entries of addresses": `["http://host:5122"]`,
+	"compression": `"lz4"`, "bytes of an upload": `"32MiB"`, "number up to 1": "0.5", "number below 1": "0.5",
 }
 
 // validValue returns a valid value for s, including any required fields.
@@ -113,7 +118,7 @@ func requiredContext(table string) (answers [][]string) {
 	}
 	lines := func(needs []string) (lines []string) {
 		for _, name := range needs {
-			if s := serverconfig.LookupSetting(table + "." + name); name != "type" && s != nil {
+			if s := serverconfig.LookupSetting(table + "." + name); name != "type" && name != "style" && s != nil {
 				lines = append(lines, s.Name+" = "+validValue(s))
 			}
 		}
@@ -121,7 +126,8 @@ func requiredContext(table string) (answers [][]string) {
 	}
 	above, _ := cutLast(table)
 	outer := requiredContext(above)
-	kind, needs := serverconfig.LookupSetting(table+".type"), []string(nil)
+	kind := cmp.Or(serverconfig.LookupSetting(table+".type"), serverconfig.LookupSetting(table+".style"))
+	var needs []string
 	if known := serverconfig.LookupSetting(table); known != nil {
 		needs = known.Requires["table"]
 	}
@@ -198,20 +204,14 @@ func forEachParallel[T any](things []T, do func(T)) {
 	group.Wait()
 }
 
-const tableFile = "../../../snapshots/evidence/serverconfig/table.tsv"
+const (
+	tableFile           = "../../../snapshots/evidence/serverconfig/table.tsv"
+	tableFromSourceFile = "../../../snapshots/evidence/serverconfig/table_from_source.tsv"
+)
 
-// settingNames returns the settings in the table, except free-form keys and list elements.
-func settingNames(t testing.TB) (names []string) {
-	table, err := os.ReadFile(tableFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(table)) {
-		if name, _, _ := strings.Cut(line, "\t"); serverconfig.LookupSetting(name) != nil && !strings.ContainsAny(name, "*[") {
-			names = append(names, name)
-		}
-	}
-	return names
+// settingNames returns the settings in the catalog, except free-form keys and list elements.
+func settingNames() []string {
+	return slices.DeleteFunc(serverconfig.SettingNames(), func(name string) bool { return strings.ContainsAny(name, "*[") })
 }
 
 // For every setting, the rules must agree with the real server.
@@ -240,9 +240,9 @@ func TestSettingsMatchServers(t *testing.T) {
 				}
 				return ignored, refused
 			}
-			all := settingNames(t)
+			all := settingNames()
 			forEachParallel(all, func(name string) {
-				s := serverconfig.LookupSetting(name)
+				s := serverconfig.LookupSetting(name).In(release)
 				wrong := wrongValue(s, len(name)) // vary the probe
 				reads, _ := o.reads(s, wrong)
 				if got := s.IsReadBy(release); got != reads {
@@ -295,13 +295,13 @@ func TestSettingsOfAllReleases(t *testing.T) {
 			t.Errorf("Restate %s is not in the table: run this test with -update", version)
 			continue
 		}
-		table, err := os.ReadFile(tableFile)
-		if err != nil {
-			t.Fatal(err)
-		}
+		taken, remaining := takeRowsFromSource(string(testpath.ReadFile(t, tableFromSourceFile)), release)
 		o := &oracle{t, installBinary(t, "restate-server", version), t.TempDir()}
-		if err := os.WriteFile(tableFile, []byte(o.addRelease(string(table), release)), 0o644); err != nil {
-			t.Fatal(err)
+		table := o.addRelease(string(testpath.ReadFile(t, tableFile))+taken, release)
+		for file, content := range map[string]string{tableFile: table, tableFromSourceFile: remaining} {
+			if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
+				t.Fatal(err)
+			}
 		}
 		t.Logf("added Restate %s: run this test again for the next one", version)
 		return // this binary still embeds the old table

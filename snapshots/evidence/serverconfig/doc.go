@@ -9,6 +9,7 @@
 // The package also has a catalog, table.tsv, of the settings that each Restate release reads and
 // the values that it accepts. The catalog was measured by running the releases.
 // TestSettingsOfAllReleases in internal/testing/livecluster adds a release to it.
+// table_from_source.tsv adds the releases of which no server was available.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package serverconfig

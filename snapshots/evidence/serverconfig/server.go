@@ -30,6 +30,7 @@ type Server struct {
 	SyntaxError    *SyntaxError
 
 	entries     map[string]settingEntry
+	flags       []variable
 	offset      int64 // byte offset of the server's definition in Source
 	hasFile     bool  // some settings come from a TOML file
 	fileInvalid bool  // the TOML file could not be decoded
@@ -152,10 +153,29 @@ func (s *Server) All() iter.Seq2[string, any] {
 	}
 }
 
-// HasInvalidValue reports whether setting has a value that restate-server rejects.
-func (s *Server) HasInvalidValue(setting string) bool {
+// HasInvalidValue reports whether setting has a value that the given release rejects.
+func (s *Server) HasInvalidValue(setting string, release cluster.Release) bool {
 	known := LookupSetting(setting)
-	return known != nil && s.Get(setting) != nil && known.Rejects(s.Get(setting))
+	return known != nil && s.Get(setting) != nil && known.In(release).Rejects(s.Get(setting))
+}
+
+// RejectedFlags returns the positions of the command-line flags that another release accepts, and
+// on which the given release exits. It returns none if a script receives the flags, or if the
+// release is unknown or older than the catalog.
+func (s *Server) RejectedFlags(release cluster.Release) map[string]text.Position {
+	if oldest, _ := TestedRange(); release.Compare(oldest) < 0 || s.Container == nil || s.Container.runsScript {
+		return nil
+	}
+	rejected := make(map[string]text.Position)
+	for _, flag := range s.flags {
+		known := LookupSetting(strings.TrimPrefix(flag.name, "--"))
+		isUnread := known != nil && known.Flag != "" && !known.IsReadBy(release)
+		isRemoved := flag.name == "--metadata-store-address" && release.Has(cluster.NoMetadataStoreFlag)
+		if isUnread || isRemoved {
+			rejected[flag.name] = s.Source.Pos(flag.offset, "")
+		}
+	}
+	return rejected
 }
 
 // Strings returns the value of a setting that is a string or a list of strings. Elements of other
@@ -183,7 +203,7 @@ func (s *Server) Roles() (roles []cluster.Role, ok bool) {
 		roles = append(roles, cluster.Role(name).Canonical())
 	}
 	runsScript := s.Container != nil && s.Container.runsScript
-	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles") && !runsScript
+	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles", s.Release()) && !runsScript
 }
 
 // showsAllSettings reports whether every source of the server's settings was read.

@@ -41,26 +41,36 @@ type Setting struct {
 //go:embed table.tsv
 var catalogTSV string
 
-// A catalog holds all known settings by full name, and the releases that were tested for them,
-// oldest first.
+//go:embed table_from_source.tsv
+var catalogFromSourceTSV string
+
+// A catalog holds all known settings by full name, and the releases that it covers, oldest first.
+// measured leaves out the releases that are known only from their source.
 type catalog struct {
-	settings map[string]*Setting
-	releases []cluster.Release
+	settings           map[string]*Setting
+	releases, measured []cluster.Release
 }
 
 var loadCatalog = sync.OnceValue(parseCatalog)
 
 func parseCatalog() catalog {
 	parsed := catalog{settings: make(map[string]*Setting)}
-	head, rows, _ := strings.Cut(catalogTSV, "\n")
-	for name := range strings.FieldsSeq(head[strings.LastIndexByte(head, '\t'):]) {
-		parsed.releases = append(parsed.releases, releaseOrZero(name))
-	}
-	for row := range strings.Lines(rows) {
-		setting := parseCatalogRow(row)
-		parsed.settings[setting.Name] = setting
-	}
+	parsed.measured = parsed.addRows(catalogTSV)
+	parsed.releases = slices.Concat(parsed.measured, parsed.addRows(catalogFromSourceTSV))
+	slices.SortFunc(parsed.releases, cluster.Release.Compare)
 	return parsed
+}
+
+// addRows adds or replaces the settings in a table, and returns the releases in its header.
+func (c catalog) addRows(table string) []cluster.Release {
+	head, rows, _ := strings.Cut(table, "\n")
+	for row := range strings.Lines(rows) {
+		if row[0] != '#' {
+			setting := parseCatalogRow(row)
+			c.settings[setting.Name] = setting
+		}
+	}
+	return lists.Map(strings.Fields(head[strings.LastIndexByte(head, '\t'):]), releaseOrZero)
 }
 
 // parseCatalogRow parses a line of table.tsv, whose last three columns are optional.
@@ -117,9 +127,10 @@ func SettingNames() []string { return slices.Sorted(maps.Keys(loadCatalog().sett
 func IsKnownKey(name string) bool { return knownSegments()[separatorRemover.Replace(name)] }
 
 // TestedReleases returns the releases whose settings were measured for the catalog, oldest first.
-func TestedReleases() []cluster.Release { return slices.Clone(loadCatalog().releases) }
+func TestedReleases() []cluster.Release { return slices.Clone(loadCatalog().measured) }
 
-// TestedRange returns the oldest and newest of TestedReleases.
+// TestedRange returns the oldest and the newest release that the catalog covers. Unlike
+// TestedReleases, it counts the releases that are known only from their source.
 func TestedRange() (oldest, newest cluster.Release) {
 	tested := loadCatalog().releases
 	return tested[0], tested[len(tested)-1]
@@ -142,7 +153,13 @@ func (s *Setting) IsReadBy(release cluster.Release) bool {
 // HasNoEffectIn reports whether release accepts the setting but ignores it. This fact comes from
 // release notes, since servers do not report it.
 func (s *Setting) HasNoEffectIn(release cluster.Release) bool {
-	return s.Name == "networking.http2-adaptive-window" && release.Has(cluster.IgnoresAdaptiveWindow)
+	since, ok := ineffectiveSince[s.Name]
+	return ok && release.Compare(since) >= 0
+}
+
+var ineffectiveSince = map[string]cluster.Release{
+	"networking.http2-adaptive-window":    cluster.IgnoresAdaptiveWindow.Since(),
+	"worker.cleanup-max-in-flight-purges": {Major: 1, Minor: 8, Patch: 2},
 }
 
 // IgnoredPrefix returns the shortest prefix of a setting's name that release does not read: the

@@ -157,3 +157,72 @@ func TestCatalog_RequiredSettingsExist(t *testing.T) {
 		}
 	}
 }
+
+// The expected values for Restate 1.8.2 were read from its source, and not measured.
+func TestRejects_DependsOnRelease(t *testing.T) {
+	const shares = "worker.self-proposer-congestion-control."
+	type values []string
+	for _, test := range []struct {
+		setting                              string
+		always, never, onlyBefore, onlySince values
+	}{
+		{setting: "gossip-suspect-interval", always: values{`"0"`, `"0s"`}, never: values{"1", "0.0"}, onlySince: values{"0"}},
+		{setting: "gossip-tick-interval", never: values{"0", `"0"`}},
+		{
+			setting: "admin.advertised-host",
+			always:  values{`"n1"`, `"a_b.c-d."`, `"1.a"`, `"10.0.0.1"`, `"[::1]"`, `" n1 "`},
+			onlyBefore: values{
+				`""`, `"n1:5122"`, `"http://n1"`, `"::1"`, `"a.1"`, `"10.0.0.256"`, `"a..b"`, `"a-"`, `"[10.0.0.1]"`,
+			},
+		},
+		{
+			setting:    "advertised-address",
+			always:     values{`"n1"`, `"n1:5122"`, `"HTTPS://n1/"`, `"unix:/a"`},
+			never:      values{`"grpc+unix:/a"`, `"a b"`},
+			onlyBefore: values{`"grpc://n1:5122"`, `"/a"`},
+		},
+		{
+			setting: "metadata-client.addresses", always: values{`["http://n1", "n2:2379"]`},
+			onlyBefore: values{`["tcp://n1"]`}, onlySince: values{`["grpc+unix:/a"]`},
+		},
+		{
+			setting: "advertised-addresses",
+			always: values{
+				`""`, `[]`, `"eu@http://a, us@http://a"`, `["http://a", "https://a", "grpc+unix:/a", "eu.a@a:1"]`,
+				`["http://user:password@a"]`,
+				`"a@h,b@h,c@h,d@h,e@h,f@h,g@h,h@h"`,
+			},
+			never: values{
+				`[""]`, `"http://a,"`, `["@http://a"]`, `["a.b.c@http://a"]`, `["ftp://a"]`, `[1]`, "1",
+				`["eu@http://a", "eu@b:1"]`, `["unix:/a", "grpc+unix:/b"]`, `"a@h,b@h,c@h,d@h,e@h,f@h,g@h,h@h,i@h"`,
+			},
+		},
+		{
+			setting: "rocksdb-compression", always: values{`"none"`, `"lz4, zstd"`, `["lz4", "lz4", "zstd"]`},
+			never: values{`""`, `[]`, `"snappy"`, `"lz4,lz4,lz4,lz4"`, `["lz4,zstd"]`},
+		},
+		{
+			setting: "worker.snapshots.upload-part-size",
+			always:  values{`"5 MiB"`, `"5GiB"`, "6000000"}, never: values{`"5MB"`, `"6GiB"`},
+		},
+		{setting: shares + "latency-share", always: values{"0", "0.99"}, never: values{"1", "1.0", "-0.1", `"0.5"`, "nan"}},
+		{setting: shares + "background-share", always: values{"0.0", "1"}, never: values{"1.1"}},
+	} {
+		for release, answers := range map[string]map[bool]values{
+			"1.8.1": {false: slices.Concat(test.always, test.onlyBefore), true: slices.Concat(test.never, test.onlySince)},
+			"1.8.2": {false: slices.Concat(test.always, test.onlySince), true: slices.Concat(test.never, test.onlyBefore)},
+		} {
+			for want, all := range answers {
+				for _, value := range all {
+					file, err := decodeTOML([]byte("value = " + value))
+					if err != nil {
+						t.Fatalf("decoding %s: %v", value, err)
+					}
+					if got := LookupSetting(test.setting).In(releaseOrZero(release)).Rejects(file["value"]); got != want {
+						t.Errorf("%s in %s: Rejects(%s) = %t, want %t", test.setting, release, value, got, want)
+					}
+				}
+			}
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package serverconfig
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net/netip"
@@ -44,6 +45,45 @@ var valueTypes = map[string]valueType{
 	"rate":               {`a rate, such as "5/s"`, stringMatching(isRate)},
 	"region.zone":        {`a region, or "region.zone"`, stringMatching(isLocation)},
 	"replication":        {`a number of copies, or "{zone: 2, node: 3}"`, isReplication},
+
+	// The following types were read from the source of Restate 1.8.2.
+	"duration or 0":          {`a duration, such as "10s"`, isDurationOrZero},
+	"host":                   {"a host name, an IPv4 address, or an IPv6 address in brackets", stringMatching(isHost)},
+	"address for HTTP":       {`an address, such as "http://host:5122"`, stringMatching(isHTTPAddress)},
+	"list of gRPC addresses": {`a list of addresses, such as ["http://host:5122"]`, listMatching(isGRPCAddress)},
+	"entries of addresses": {`at most 8 addresses, such as ["eu.a@http://host:5122"], ` +
+		"with one for each location and scheme", isAddressEntries},
+	"compression":        {`one to three of none, lz4 and zstd, such as "lz4,zstd"`, isCompression},
+	"bytes of an upload": {"a size from 5 MiB to 5 GiB", isUploadSize},
+	"number up to 1":     {"a number from 0 to 1", isShare},
+	"number below 1":     {"a number from 0 to below 1", func(v any) bool { return isShare(v) && fmt.Sprint(v) != "1" }},
+}
+
+// changedTypes lists the settings that accept other values from some release on. A row applies to
+// the settings with the given type, or with the given last segment of the name.
+var changedTypes = map[string]struct {
+	since   cluster.Feature
+	newType string
+}{
+	"duration":                    {cluster.UnquotedZeroDuration, "duration or 0"},
+	"list of addresses":           {cluster.AddressLists, "list of gRPC addresses"},
+	"advertised-host":             {cluster.AddressLists, "host"},
+	"advertised-address":          {cluster.AddressLists, "address for HTTP"},
+	"advertised-admin-endpoint":   {cluster.AddressLists, "address for HTTP"},
+	"advertised-ingress-endpoint": {cluster.AddressLists, "address for HTTP"},
+}
+
+// In returns the setting with the type that it has in the given release. The catalog itself has the
+// type of the first release that reads the setting.
+func (s *Setting) In(release cluster.Release) *Setting {
+	_, key := splitName(s.Name)
+	change := cmp.Or(changedTypes[key], changedTypes[s.Type])
+	if change.since == 0 || !release.Has(change.since) {
+		return s
+	}
+	changed := *s
+	changed.Type = change.newType
+	return &changed
 }
 
 func hasType[T any](value any) bool {
@@ -93,6 +133,34 @@ func isSize(value any) bool {
 func isPositiveSize(value any) bool {
 	size, ok := valueAsSize(value)
 	return ok && size > 0
+}
+
+func isUploadSize(value any) bool {
+	size, _ := valueAsSize(value)
+	return 5<<20 <= size && size <= 5<<30
+}
+
+func isShare(value any) bool {
+	share, _ := strconv.ParseFloat(fmt.Sprint(value), 64)
+	return isNumeric(value) && 0 <= share && share <= 1
+}
+
+func isDurationOrZero(value any) bool { return value == int64(0) || stringMatching(isDuration)(value) }
+
+// splitList returns the elements of a list of strings, or of a string with commas. ok is false for
+// any other value.
+func splitList(value any) (elements []string, ok bool) {
+	if written, _ := value.(string); strings.TrimSpace(written) != "" {
+		return lists.Map(strings.Split(written, ","), strings.TrimSpace), true
+	}
+	list, _ := value.([]any)
+	return lists.Map(list, func(element any) string { return fmt.Sprint(element) }), isTextOrList(value)
+}
+
+func isCompression(value any) bool {
+	levels, _ := splitList(value)
+	isKnown := func(level string) bool { return level == "none" || level == "lz4" || level == "zstd" }
+	return len(levels) >= 1 && len(levels) <= 3 && lists.All(levels, isKnown)
 }
 
 func isRate(written string) bool { return ratePattern().MatchString(written) }
@@ -323,6 +391,9 @@ var clockOrISODurationPattern = text.LazyRegexp(`(?i)^(?:\d{1,9}:\d\d:\d\d|` +
 // "PT90S" are recognized but not evaluated: they yield one nanosecond, which stands for any
 // positive duration.
 func ParseDuration(written string) (duration time.Duration, ok bool) {
+	if written == "0" { // the only duration without a unit
+		return 0, true
+	}
 	written = strings.TrimPrefix(written, "+")
 	if clockOrISODurationPattern().MatchString(written) {
 		return time.Nanosecond, true

@@ -12,6 +12,7 @@ func TestParseDuration_FormatsLikeRestate(t *testing.T) {
 	for written, want := range map[string]string{
 		"300s": "5m", "90s": "1m 30s", "1h30m": "1h 30m", "36h": "1d 12h", "1.5s": "1s 500ms", "100us": "100µs",
 		"30days": "30d", "2 minutes": "2m", "5m 0s": "5m",
+		"0": "0s", // from the source
 	} {
 		t.Run(written, func(t *testing.T) {
 			duration, ok := serverconfig.ParseDuration(written)
