@@ -49,7 +49,7 @@ const (
 	// through the ingress. A response therefore proves that there is such a leader.
 	ReadsProveLeader
 	// LastReplicaLeads means that the last replica of a replica set is the preferred leader,
-	// instead of the first.
+	// instead of the first. FirstReplicaLeads reverses that.
 	LastReplicaLeads
 	// PrefersIPv6 means that a node without a configured address advertises the address of its IPv6
 	// route.
@@ -85,7 +85,11 @@ const (
 	IgnoresAdaptiveWindow
 	// MetadataInGCS means that metadata-client.path may be a gs:// URL.
 	MetadataInGCS
-	// DefaultSnapshotInterval means that a snapshot interval is set by default.
+	// TrimsLongLogs means that a node can trim a log that has passed 2^32 records. On older releases,
+	// a trim stops at that position, and panics if it reaches a segment that begins there or later.
+	TrimsLongLogs
+	// DefaultSnapshotInterval means that a snapshot interval is set by default, and that an interval
+	// of zero turns automatic snapshots off.
 	DefaultSnapshotInterval
 	// AddressLists means that a node can advertise lists of addresses. Such a release decodes more
 	// forms of addresses in the nodes configuration, and validates those in its settings.
@@ -99,6 +103,8 @@ const (
 	NoMetadataStoreFlag
 	// RaisesInvocationMemory means that a server raises a low per-invocation-memory-limit.
 	RaisesInvocationMemory
+	// FirstReplicaLeads means that the first replica of a replica set is the preferred leader again.
+	FirstReplicaLeads
 	// WritesCompactSchema means that nodes write the schema registry in its compact encoding by
 	// default, without an option that enables it.
 	WritesCompactSchema
@@ -137,12 +143,14 @@ var featureTable = [...]Release{
 	NoClusterHealthPath:      {1, 8, 0, ""},  // the admin API of 1.8.1
 	IgnoresAdaptiveWindow:    {1, 8, 0, ""},  // release notes of 1.8
 	MetadataInGCS:            {1, 8, 0, ""},  // release notes of 1.8.0; 1.7.12 exits
-	DefaultSnapshotInterval:  {1, 8, 2, ""},  // release notes after 1.8.1
+	TrimsLongLogs:            {1, 8, 1, ""},  // restate#5589; the trim's task panicked on 1.7.12
+	DefaultSnapshotInterval:  {1, 8, 2, ""},  // Restate's sources; not measured
 	AddressLists:             {1, 8, 2, ""},  // Restate's sources
 	EvenlySpacedBuckets:      {1, 8, 2, ""},  // Restate's sources
 	UnquotedZeroDuration:     {1, 8, 2, ""},  // Restate's sources
 	NoMetadataStoreFlag:      {1, 8, 2, ""},  // Restate's sources
 	RaisesInvocationMemory:   {1, 8, 2, ""},  // Restate's sources
+	FirstReplicaLeads:        {1, 8, 2, ""},  // Restate's sources; not measured
 	WritesCompactSchema:      {1, 9, 0, ""},  // release notes of 1.8
 }
 

@@ -84,8 +84,8 @@ func (release Release) Final() Release {
 	return release
 }
 
-// NewestKnownRelease returns the newest release of Restate that restate-lint was tested with.
-func NewestKnownRelease() Release { return Release{Major: 1, Minor: 8, Patch: 1} }
+// NewestKnownRelease returns the newest release of Restate that the tables of restate-lint cover.
+func NewestKnownRelease() Release { return Release{Major: 1, Minor: 8, Patch: 2} }
 
 // IsNewerThanKnown reports whether the release comes after NewestKnownRelease and its hotfixes.
 func (release Release) IsNewerThanKnown() bool {

@@ -19,8 +19,8 @@ func mustParse(t *testing.T, text string) cluster.Release {
 
 func TestParseTarget(t *testing.T) {
 	for text, want := range map[string]string{
-		"1.8": "1.8.1", "v1.8": "1.8.1", "v1.8.1": "1.8.1", "1.7.3": "1.7.3", "1.7": "1.7.14", "latest": "1.8.1",
-		"1.8.2": "1.8.2", "1.9": "1.9.0", "2.0": "2.0.0", "1.4": "1.4.0",
+		"1.8": "1.8.2", "v1.8": "1.8.2", "v1.8.1": "1.8.1", "1.7.3": "1.7.3", "1.7": "1.7.14", "latest": "1.8.2",
+		"1.8.9": "1.8.9", "1.9": "1.9.0", "2.0": "2.0.0", "1.4": "1.4.0",
 	} {
 		t.Run(text, func(t *testing.T) {
 			release, err := ParseTarget(text)
@@ -36,7 +36,7 @@ func TestParseTarget(t *testing.T) {
 
 func TestParseKnownTarget_RejectsUnknownAndMalformedReleases(t *testing.T) {
 	for text, want := range map[string]string{
-		"1.9": "does not know", "2.0": "does not know", "v1.9.0": "does not know", "1.4": "It knows 1.5 to 1.8.1",
+		"1.9": "does not know", "2.0": "does not know", "v1.9.0": "does not know", "1.4": "It knows 1.5 to 1.8.2",
 		"1.x": "is not a release such as", "": "is not a release such as", "1.8.1.1": "is not a release such as",
 	} {
 		t.Run(text, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestParseKnownTarget_RejectsUnknownAndMalformedReleases(t *testing.T) {
 
 func TestJudgedAs_AppliesOnlyToNewerPatches(t *testing.T) {
 	for release, want := range map[string]string{
-		"1.8.2":  "1.8.1",
+		"1.8.3":  "1.8.2",
 		"1.7.15": "1.7.14",
 		"1.7.5":  "1.7.5",
 		"1.8.0":  "1.8.0",
@@ -63,7 +63,7 @@ func TestJudgedAs_AppliesOnlyToNewerPatches(t *testing.T) {
 
 func TestNextRelease_SkipsNoRelease(t *testing.T) {
 	for _, path := range []string{
-		"1.3.2 1.4.0 1.5.3 1.6.2 1.7.14 1.8.1 1.9.0 1.10.3",
+		"1.3.2 1.4.0 1.5.3 1.6.2 1.7.14 1.8.2 1.9.0 1.10.3",
 		"1.7.2 1.7.14 1.8.0", "1.7.3 1.8.2", "1.6.1 1.7.2", "1.7.2 1.7.4",
 	} {
 		t.Run(path, func(t *testing.T) {

@@ -4,8 +4,7 @@
 // hand. releases.go and documented.go contain the facts that are known only from Restate's release
 // notes and source code.
 //
-// To add a release of Restate, add it to the settings table of package serverconfig, measure it
-// with that test, and update knownReleases.
+// docs/contributing/releases.md says how to add a release of Restate.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package compat

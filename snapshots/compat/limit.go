@@ -202,7 +202,7 @@ func NewStoreLimit(names []string, newest cluster.Release) (limit Limit) {
 // RuleBookLimit returns the limit of a log that contains concurrency rules. It concerns only the
 // replicas that have to replay the rules.
 func RuleBookLimit() Limit {
-	l := Limit{ID: "concurrency-rules", since: cluster.ConcurrencyRules.Since(), source: "Restate's source code"}
+	l := Limit{ID: "concurrency-rules", since: cluster.ConcurrencyRules.Since(), source: onlyInSource}
 	if rows := allRows().where(func(r *row) bool { return r.writerWorked() && r.activity() == l.ID }); len(rows) > 0 {
 		// the oldest writer, because the data of newer ones has other limits too
 		l.works, l.failure = rows[0].bounds()
@@ -270,8 +270,8 @@ func StartFailure(option string, release cluster.Release) string {
 	return ""
 }
 
-// Options returns the names of all experimental options that were measured or are documented, in
-// ascending order, with the oldest release that reads each.
+// Options returns the names of all experimental options that were measured or have a documented
+// limit, in ascending order, with the oldest release that reads each.
 func Options() []KnownOption { return slices.Clone(knownOptions()) }
 
 var knownOptions = sync.OnceValue(func() []KnownOption {
@@ -282,7 +282,7 @@ var knownOptions = sync.OnceValue(func() []KnownOption {
 		}
 	}
 	for _, d := range documentedLimits {
-		if d.option != "" {
+		if d.option != "" && d.since != anyRelease {
 			options = append(options, KnownOption{d.option, d.since})
 		}
 	}

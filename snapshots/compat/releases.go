@@ -56,6 +56,10 @@ func JudgedAs(r cluster.Release) cluster.Release {
 	return r.Base()
 }
 
+// IsUnknownPatch reports whether r, or the release that the hotfix r was built on, is newer than all
+// known patches of a known minor release.
+func IsUnknownPatch(r cluster.Release) bool { return JudgedAs(r) != r.Base() }
+
 // NextRelease returns the release that a node on from must run next on its way to the newer release
 // to. That is to itself if the upgrade is direct. An intermediate release is the newest known patch
 // of its minor release, or else patch 0.
