@@ -59,6 +59,7 @@ type ClusterEvidence struct {
 	voters               voterSet
 	reported             reporters
 	release              cluster.ReleaseRange
+	preference           preference // of the cluster controller
 	logs                 cluster.IDMap[cluster.LogID, *logState]
 	logCount             int                    // the number of entries in logs
 	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append

@@ -95,7 +95,7 @@ func (e *ClusterEvidence) delayByStatus(processor *evidence.ProcessorStatus) Del
 		if e.Durability.Destinations != durability.NoDestination {
 			return MayBeDownloading
 		}
-	case fitsMigration && e.isMigrationDue(processor):
+	case fitsMigration && e.IsMigrationDue(processor):
 		return Migrating
 	case isCurrent && isAdvancing(processor) && e.isWorkingOffBacklog(processor):
 		return Replaying
@@ -115,10 +115,10 @@ func (e *ClusterEvidence) isObstructed(processor *evidence.ProcessorStatus) bool
 		e.PartitionState(processor.Partition).StrandedOn(node.ID) != nil
 }
 
-// isMigrationDue reports whether the replica with the given status still has to migrate to virtual
+// IsMigrationDue reports whether the replica with the given status still has to migrate to virtual
 // queues (vqueues): it does not use them yet, although its node enables them or another replica of
 // the partition already uses them.
-func (e *ClusterEvidence) isMigrationDue(processor *evidence.ProcessorStatus) bool {
+func (e *ClusterEvidence) IsMigrationDue(processor *evidence.ProcessorStatus) bool {
 	if !processor.ReportsFeatures || processor.UsesVqueues() {
 		return false
 	}

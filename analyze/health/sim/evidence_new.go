@@ -47,6 +47,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	for _, step := range steps {
 		step.apply(inferred)
 	}
+	inferred.preference = inferred.findPreference()
 	inferred.selector = inferred.newNodesetSelector()
 	inferred.roster = inferred.newRoster()
 	inferred.inferLogsAndPartitions()

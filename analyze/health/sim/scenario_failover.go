@@ -342,10 +342,22 @@ func (e *ClusterEvidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 		return Yes
 	}
 	hasArchived := leader != nil && leader.ArchivedLSN > 0
-	if hasArchived && e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords) > 0 {
+	if hasArchived && e.snapshotRecordInterval() > 0 {
 		return Yes
 	}
 	return Unknown
+}
+
+// snapshotRecordInterval returns the number of records after which the workers create a snapshot, or
+// 0 if there is none. From Restate 1.8.2 on, a time interval of zero turns that number off too.
+func (e *ClusterEvidence) snapshotRecordInterval() cluster.LSN {
+	live := e.Capture.Live
+	longest, isRead := live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
+	isZero := isRead && longest == 0 && len(live.EnabledSettings(evidence.SettingSnapshotIntervalTime)) > 0
+	if isZero && e.release.Has(cluster.DefaultSnapshotInterval) {
+		return 0
+	}
+	return cluster.LSN(min(live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), maxRecordInterval))
 }
 
 // snapshotGracePeriod is how long a newly started node may take to create the snapshots that became
@@ -371,7 +383,7 @@ func (e *ClusterEvidence) OverdueSnapshot(
 ) (leader *evidence.ProcessorStatus, records cluster.LSN) {
 	leader = e.LeaderStatus(id)
 	live := e.Capture.Live
-	recordInterval := cluster.LSN(min(live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), maxRecordInterval))
+	recordInterval := e.snapshotRecordInterval()
 	timeInterval, readable := live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
 	isScheduled := recordInterval != 0 || timeInterval != 0
 	if leader == nil || !isScheduled || !readable {

@@ -383,6 +383,23 @@ var ReplicasBehind = Capture(func(c *evidence.Capture) {
 	}
 })
 
+// LongLog makes all replicas report that they have applied more than 2^32 records.
+var LongLog = Applied(1<<32 + 900)
+
+// Applied sets the LSN that all replicas report to have applied.
+func Applied(lsn cluster.LSN) Fact {
+	return Capture(func(c *evidence.Capture) {
+		for i := range c.Live.Processors {
+			c.Live.Processors[i].LastAppliedLSN = lsn
+		}
+	})
+}
+
+// NodeRelease sets the release of the given nodes.
+func NodeRelease(version string, ids ...int) Fact {
+	return nodeField("binary_version", version, ids...)
+}
+
 // Sequencer sets the sequencer of the open segment.
 func Sequencer(id cluster.NodeID) Fact {
 	return Capture(func(c *evidence.Capture) { c.Logs.Get(0).Tail().Sequencer.ID = id })
