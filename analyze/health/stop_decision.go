@@ -165,7 +165,26 @@ func (st *Status) DescribeWait(c Condition) string {
 	if slices.ContainsFunc(c.replicas, st.mayAwaitUnresponsiveNode) {
 		return text + " They may need records that only an unresponsive node has, and waiting does not help then."
 	}
-	return text + wording.If(c.Lag > 0 || c.Kind == ReplicasCatchingUp, " "+SlowFollowerAdvice)
+	return text + wording.If(c.Lag > 0 || c.Kind == ReplicasCatchingUp, " "+st.AdviseOnFollowers(c))
+}
+
+// AdviseOnFollowers says what to do if the replicas of the condition c stay behind.
+func (st *Status) AdviseOnFollowers(c Condition) string {
+	return SlowFollowerAdvice + wording.If(st.MayNeedFollowerRestart(c),
+		" If its applied LSN does not move at all, restart its node, once `restate-lint whatif` allows that.")
+}
+
+// MayNeedFollowerRestart reports whether a replica of the condition c lags, and may have stopped
+// reading its log for good. By Restate's source, a seal that races with a new segment can cause
+// that, and only a restart ends it (restatedev/restate #5049).
+//
+// The result is false if one of the replicas may stand still for a reason that a restart does not
+// remove: it has yet to migrate to vqueues, or may need records that no running log server has.
+func (st *Status) MayNeedFollowerRestart(c Condition) bool {
+	return c.Lag > 0 && !slices.ContainsFunc(c.replicas, func(replica Replica) bool {
+		data := st.evidence.Durability.Partition(replica.Partition)
+		return st.evidence.IsMigrationDue(new(st.ProcessorOf(replica))) || data.CanReadLog(st.isResponsive) != sim.Yes
+	})
 }
 
 // mayAwaitUnresponsiveNode reports whether a replica that is not active yet may have to read records

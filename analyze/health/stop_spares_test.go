@@ -103,6 +103,8 @@ func TestAwaitedSpares_Election_Decisions(t *testing.T) {
 	replaying := given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp })
 	bothBehind := given.Samples([]int{900}, []int{950, 899, 899})
 	n2IsNext := replicaSet(3, 2, 1)
+	electsFirst := given.Release("1.8.2")
+	oldN4 := given.All(electsFirst, given.NodeRelease("1.8.1", 4))
 	zones := given.All(given.Location("eu.a", 1, 2), given.Location("eu.b", 3, 4, 5))
 	for _, row := range []struct {
 		name    string
@@ -128,6 +130,13 @@ func TestAwaitedSpares_Election_Decisions(t *testing.T) {
 			given.Epoch(func(e *snapshots.Epoch) { e.Document.Kind = documents.LivePartitions }), 1, ids{2}},
 		{"Restate 1.6", given.Release("1.6.2"), 1, ids{2}},
 		{"Restate 1.6, the leader stays", given.Release("1.6.2"), 3, nil},
+		{"Restate 1.8.2 elects N2", electsFirst, 1, ids{2}},
+		{"Restate 1.8.2 elects N3", given.All(electsFirst, n2IsNext), 1, nil},
+		{"a candidate of 1.8.2 may elect N2", given.Release("1.8.2-rc.1"), 1, ids{2}},
+		{"a newer admin node may elect N2", given.NodeRelease("1.8.2", 4), 1, ids{2}},
+		{"an older admin node may elect N2", given.All(oldN4, n2IsNext), 1, ids{2}},
+		{"the older node is no admin", given.All(oldN4, n2IsNext, given.LacksRole(cluster.RoleAdmin, 4)), 1, nil},
+		{"the older admin node is down", given.All(oldN4, n2IsNext, given.Down(4)), 1, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := Assess(given.Cluster(t, thirdReplica(cluster.ReplayActive), replicaSet(2, 3, 1),
@@ -135,6 +144,35 @@ func TestAwaitedSpares_Election_Decisions(t *testing.T) {
 			got := AboutReplicas(SparesBehind, status.AwaitedSpares(Stop, row.stopped)).Nodes
 			if !slices.Equal(got, row.want) {
 				t.Errorf("AwaitedSpares(Stop, %v) are on %v, want %v", row.stopped, got, row.want)
+			}
+		})
+	}
+}
+
+func TestMayNeedFollowerRestart_Decisions(t *testing.T) {
+	behind := given.Samples([]int{900, 50}, []int{950, 50})
+	beforeMigration := given.Follower(func(p *evidence.ProcessorStatus) { p.ReportsFeatures, p.Features = true, nil })
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want bool
+	}{
+		{"the follower stands still", behind, true},
+		{"its release does not migrate", given.All(behind, beforeMigration), true},
+		{"it may be migrating", given.All(behind, beforeMigration, given.Release("1.8.1")), false},
+		{"it is not active", given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp }), false},
+		{"its records are on a node that is down", given.All(behind, given.GrownFrom(4, []int{1, 2, 3}), given.Down(4)), false},
+		{"its records are on a removed node",
+			given.All(behind, applied(950, 50), given.GrownFrom(4, []int{1, 2, 3}), given.Removed(4)), false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := Assess(given.Cluster(t, row.fact))
+			awaited := status.AwaitedSpares(Stop, 1)
+			if len(awaited) == 0 {
+				t.Fatal("AwaitedSpares(Stop, N1) is empty, want the follower")
+			}
+			if got := status.MayNeedFollowerRestart(AboutReplicas(SparesBehind, awaited)); got != row.want {
+				t.Errorf("MayNeedFollowerRestart() = %t, want %t", got, row.want)
 			}
 		})
 	}

@@ -134,7 +134,7 @@ func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (wa
 	if behind := health.AboutReplicas(health.SparesBehind, advancing); len(advancing) > 0 {
 		waits = append(waits, "Wait until the replicas of "+wording.NounWithIDs("partition", behind.Partitions)+
 			" on "+nameServers(status, behind.Nodes...)+" have caught up."+wording.If(behind.Lag > 0,
-			fmt.Sprintf(" The largest lag is %d records. %s", behind.Lag, health.SlowFollowerAdvice)))
+			fmt.Sprintf(" The largest lag is %d records. %s", behind.Lag, status.AdviseOnFollowers(behind))))
 	}
 	return waits
 }
