@@ -50,7 +50,7 @@ var trimActions = []definition{
 		listsRanges:  true,
 		verification: verifySnapshotted,
 
-		requires: requires(metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs,
+		requires: requires(releaseCanTrim, metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs,
 			lostSegmentsAreDropped, trimHasWriteQuorums, noLogIsStuck, replicasShowTheirData, snapshotsMatchLogs,
 			repositoryIsShared, repositoryIsInUse, roundIsVerified),
 		effect:   effects(createsSnapshots, trimsLogs),
@@ -78,7 +78,7 @@ var trimActions = []definition{
 		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those " +
 			"segments. Repeat the command until it does. Do not start a stand-in before that. " + awaitUpload,
 
-		requires:  requires(clusterServes, restartIsAllowed, onlyOldSegmentsRemain),
+		requires:  requires(releaseCanTrim, clusterServes, restartIsAllowed, onlyOldSegmentsRemain),
 		procedure: standInProcedure,
 	},
 	{

@@ -173,7 +173,7 @@ func (m *model) commandSafeguards(restarts health.RestartBans) []safeguard {
 	// Rows three to five are needed only if neither of the first two applies, because those forbid the
 	// same operations and more.
 	needsNarrowRows := !isUnsafe && !hidesOpenSegment
-	startInDoubt := status.LogsThatMayHideUnsafeStart()
+	startInDoubt, tooLong := status.LogsThatMayHideUnsafeStart(), message.Logs(m.logsTooLongToTrim()...)
 	changes := message.Args{Text: "start, stop or restart"}
 	replacesBan := len(BesideSafeguards(status, restarts)) < len(restarts)
 	if !replacesBan && slices.ContainsFunc(restarts.Stated(), health.RestartBan.ConcernsAllNodes) {
@@ -196,6 +196,10 @@ func (m *model) commandSafeguards(restarts health.RestartBans) []safeguard {
 			"do not stop {any}: some data is only in {its|their} replicas."},
 		{needsNarrowRows && len(incomplete) > 0, message.Logs(incomplete...), always,
 			"Do not trim or reconfigure {log names}: replicas have applied records that are missing there."},
+		{len(tooLong.Logs) > 0, tooLong, always,
+			"Do not trim {log names} before all nodes run Restate 1.8.1 or newer: an older node can panic (#5589)."},
+		{len(tooLong.Logs) > 0 && !status.Evidence().Durability.IsAutomaticTrimOff(), tooLong, always,
+			`Until then, set worker.durability-mode = "none" on all workers before any restart or new segment.`},
 		{m.forbidsInterval(), all, always, noIntervalYet},
 		{status.MayHaveForeignData(), all, always,
 			"Do not create a snapshot or trim a log: either would make foreign data permanent."},

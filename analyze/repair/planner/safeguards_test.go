@@ -102,6 +102,12 @@ func TestSafeguards_Decisions(t *testing.T) {
 		{"a removal could take more copies", removed, "Do not remove any log server that a segment names.", true},
 		{"an unread segment may name any server", all(removed, damaged), "Do not remove any log server.", true},
 
+		{"a log is too long for its release", given.LongLog, "Do not trim log 0 before all nodes run Restate 1.8.1", true},
+		{"its leader would trim it", given.LongLog, "worker.durability-mode", true},
+		{"its leader does not trim", all(given.LongLog, given.Setting(evidence.SettingDurabilityMode, "none")),
+			"worker.durability-mode", false},
+		{"the release can trim a long log", all(given.LongLog, given.Release("1.8.1")), anything, false},
+
 		{"a node is down beside a removed member", all(removed, given.Down(4)), diskOfN4, true},
 		{"a node is down beside damage", all(damaged, given.Down(4)), diskOfN4, true},
 		{"a dedicated worker is down", all(removed, given.Storage("provisioning", 4),

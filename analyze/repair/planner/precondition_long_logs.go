@@ -1,0 +1,58 @@
+package planner
+
+import (
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file keeps plans from a trim that would make a node panic (see cluster.TrimsLongLogs).
+
+// releaseCanTrim requires that the running releases can trim Args.Logs. Otherwise the plan asks for
+// an upgrade, unless data is at risk, which forbids the upgrade too.
+var releaseCanTrim = func() *precondition {
+	p := logsPrecondition("{Log names} cannot be trimmed before all nodes run Restate 1.8.1 or newer. "+
+		"Beyond 4,294,967,296 records, a trim makes an older node panic.", (*model).logsTooLongToTrim)
+	p.harm = health.FailedPrecondition
+	p.instead = func(model *model, args message.Args) actions.Action {
+		action := actions.Action{
+			Kind: actions.NoKnownRepair, Args: message.Logs(p.blockedLogs(model, args)...), Do: p.refusal(model, args),
+		}
+		if !model.status.IsDataAtRisk() {
+			action.Kind = actions.ChooseRelease
+			action.Do = action.Do.Append(message.New("Upgrade first, after a GO from `restate-lint upgrade`."))
+		}
+		return action
+	}
+	return p
+}()
+
+// logsTooLongToTrim returns, in ascending order, the logs that have passed 2^32 records, if a node
+// that could trim them may run a release that cannot. Admin nodes trim on request, and workers by
+// themselves. A node that stays down does not count, so that it can still be removed.
+func (m *model) logsTooLongToTrim() []cluster.LogID {
+	long := m.status.Evidence().Durability.LongLogs()
+	if len(long) == 0 {
+		return nil
+	}
+	trimming := m.nodes().Registered(func(n *snapshots.Node) bool {
+		return (n.HasRole(cluster.RoleAdmin) || n.HasRole(cluster.RoleWorker)) && !m.isDown(n.ID)
+	})
+	hasFix := func(n *snapshots.Node) bool { return n.Release.Has(cluster.TrimsLongLogs) }
+	if len(trimming) > 0 && lists.All(trimming, hasFix) {
+		return nil
+	}
+	return long
+}
+
+// AwaitsNewerRelease reports whether list contains a trim that no plan prints until the cluster of
+// status has been upgraded.
+func AwaitsNewerRelease(status *health.Status, list actions.List) bool {
+	captured := capturedModel(status)
+	return !lists.All(list, func(action actions.Action) bool {
+		return action.Kind != actions.TrimLogs || len(releaseCanTrim.blockedLogs(&captured, action.Args)) == 0
+	})
+}
