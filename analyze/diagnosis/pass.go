@@ -92,9 +92,11 @@ func (r *Result) FaultOf(f *lint.Finding) *health.Condition {
 	return &r.Health.Conditions[f.Fault.Index]
 }
 
-// MayTrim reports whether all logs may be trimmed, in the sense that no precondition of a trim is
-// known to fail. A rule must check this before it advises a setting that enables automatic
-// trimming, because the planner does not guard such trims.
-func (pass *Pass) MayTrim() bool {
-	return planner.ObjectionTo(pass.Health, actions.Action{Kind: actions.TrimLogs}) == nil
+// MayTrimAutomatically reports whether the workers may begin to create snapshots and to trim by
+// themselves: all have reported the same snapshot destination, and no precondition of a trim is
+// known to fail. The planner does not guard such trims, so a caller must check this before it
+// advises a setting or a release that starts them.
+func MayTrimAutomatically(status *health.Status) bool {
+	return status.Evidence().Durability.ShowsOneDestination() &&
+		planner.ObjectionTo(status, actions.Action{Kind: actions.TrimLogs}) == nil
 }

@@ -15,6 +15,7 @@ const (
 	RuleMetadataQuorum             = "metadata-quorum"
 	RuleMetadataStoreUnusable      = "metadata-store-unusable"
 	RuleMetadataViewsDiffer        = "metadata-views-differ"
+	RuleNoSnapshotInterval         = "no-snapshot-interval"
 	RuleNodeCrashLoop              = "node-crash-loop"
 	RuleNodeDead                   = "node-dead"
 	RuleNodeIDReused               = "node-id-reused"

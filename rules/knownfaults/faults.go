@@ -19,8 +19,8 @@ type Fault struct {
 	// Since is the first affected release, and Fixed is the first release that is not affected, or
 	// zero if none is known.
 	Since, Fixed cluster.Release
-	// Beside is zero unless the fault needs mixed releases. It then affects workers only while
-	// another node, with the role BesideRole, runs the release Beside or a newer one.
+	// Beside is zero unless the fault needs a change of release. It then affects workers only during
+	// that change, while another node with the role BesideRole runs the release Beside or a newer one.
 	Beside     cluster.Release
 	BesideRole cluster.Role
 	// Severity is that of the finding for a running release. It is unset if Beside is set.

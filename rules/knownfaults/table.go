@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/compat"
@@ -101,24 +102,26 @@ var table = []*Fault{
 		},
 	},
 	{
-		Issue: "5589", Fixed: compat.Release(8, 1), Severity: lint.Warning,
+		Issue: "5589", Fixed: cluster.TrimsLongLogs.Since(), Severity: lint.Warning,
 		titleFormat: "%s cannot trim logs beyond 4,294,967,296 records",
-		Why:         "Such a log keeps growing. An attempt to trim it can stop all partitions on a node.",
+		Why: "Such a log keeps growing. Once it has a new segment, as after a restart, " +
+			"each trim makes its node panic.",
 		Exposure: func(pass *diagnosis.Pass) string {
+			long := pass.Health.Evidence().Durability.LongLogs()
 			return describeLogs(pass, "above the limit: ", func(log *snapshots.Log) bool {
-				return log.Tail() != nil && log.Tail().BaseLSN > 1<<32
+				return lists.HasSorted(long, log.ID)
 			})
 		},
 	},
 	{
-		Issue: "6061", Since: compat.Release(8, 1), Severity: lint.Note,
+		Issue: "6061", Since: compat.Release(8, 1), Fixed: compat.Release(8, 2), Severity: lint.Note,
 		titleFormat: "On %s, one invocation can crash its partition repeatedly",
 		Why: "The leader crashes when it processes the invocation, and so does each new leader. " +
 			"All requests to the partition hang.",
 		Exposure: describeHasServices,
 	},
 	{
-		Issue: "6065", Severity: lint.Warning,
+		Issue: "6065", Fixed: compat.Release(8, 2), Severity: lint.Warning,
 		titleFormat: "%s can send invocations to the wrong deployment of a service",
 		Why: "Two deployments provide the same revision of the service. " +
 			"Each node picks one of them, and may pick the other at its next start.",
@@ -151,6 +154,21 @@ var table = []*Fault{
 	},
 
 	// The faults of mixed releases.
+	{
+		// The release of the leader that hands over decides, so any other worker can trigger the fault.
+		Issue: "4566", Fixed: compat.Release(7, 0), Beside: compat.Release(2, 0), BesideRole: cluster.RoleWorker,
+		titleFormat: "A leader on %s can drop the completion of an awakeable when it hands over",
+		Why:         "The client gets a success, but the invocation stays suspended until the completion is sent again.",
+		Precaution: &Precaution{
+			Rule:   "Do not complete awakeables through the ingress, unless you repeat that afterwards.",
+			Reason: "A change of leader can drop the completion (Restate issue #4566).",
+			Until:  "no worker runs Restate 1.6 or older",
+		},
+		Exposure: func(pass *diagnosis.Pass) string {
+			return wording.If(!pass.Snapshot.HasNoSchema(), "the cluster may have services")
+		},
+		observation: "not measured",
+	},
 	{
 		Name: "sql-filters", Since: compat.Release(6, 0), Fixed: compat.Release(7, 0),
 		Beside: compat.Release(7, 0), BesideRole: cluster.RoleAdmin,

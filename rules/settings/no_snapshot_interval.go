@@ -18,7 +18,7 @@ import (
 // NoSnapshotInterval reports that a snapshot destination has no interval, so no snapshots are
 // created automatically.
 var NoSnapshotInterval = &lint.Rule{
-	ID:        "no-snapshot-interval",
+	ID:        lint.RuleNoSnapshotInterval,
 	Severity:  lint.Warning,
 	Category:  lint.Partitions,
 	Urgency:   lint.Urgency{Priority: -10},
@@ -93,15 +93,15 @@ func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.S
 // trim is not safe yet. In those two cases, the advice is not to set an interval yet.
 func adviseInterval(pass *diagnosis.Pass) actions.List {
 	switch {
-	case !pass.Health.Evidence().Durability.ShowsOneDestination():
-		return advice.New(actions.EditConfiguration, noIntervalYet)
-	case !pass.MayTrim():
+	case diagnosis.MayTrimAutomatically(pass.Health):
+		return advice.New(actions.EditConfiguration,
+			"Set {} or {} on all workers, but only once each of them has been started with the destination.",
+			evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
+	case pass.Health.Evidence().Durability.ShowsOneDestination():
 		return advice.New(actions.EditConfiguration,
 			"Do not set an interval until the other problems are resolved: it starts automatic trims.")
 	}
-	return advice.New(actions.EditConfiguration,
-		"Set {} or {} on all workers, but only once each of them has been started with the destination.",
-		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
+	return advice.New(actions.EditConfiguration, noIntervalYet)
 }
 
 // configLacksInterval reports whether config is known to have a snapshot destination and no
