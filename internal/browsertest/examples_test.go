@@ -92,7 +92,7 @@ func TestPage_EveryExampleFitsAPhone(t *testing.T) {
 	for _, name := range []string{"healthy.tar.gz", "unsafe-start.tar.gz", "removed-node/before", "removed-node/after"} {
 		for _, gate := range []string{
 			"whatif --survey", "whatif --without N1", "whatif --replication 3", "removable --survey", "removable N1",
-			"upgrade --to 1.8.2",
+			"upgrade --to 1.8.2 --uses no-delayed-calls",
 		} {
 			commands = append(commands, append(strings.Fields(gate), examples+name))
 		}

@@ -95,7 +95,7 @@ func TestCopyButtons_SelectTextWithoutClipboard(t *testing.T) {
 }
 
 func TestAnswer_NeedsNoTerminal(t *testing.T) {
-	tab := open(t, pageFrom(t, "upgrade", examples+"healthy.tar.gz", "--to", "1.8.1"))
+	tab := open(t, pageFrom(t, "upgrade", examples+"healthy.tar.gz", "--to", "1.8.1", "--uses", "no-delayed-calls"))
 	assertText(t, tab, "main", "The full report", "--all")
 	do(t, tab, chromedp.Click(chromedp.CSS(".full summary")))
 	assertText(t, tab, ".full", "Script for the restarts", "")

@@ -46,7 +46,7 @@ func TestCommands_DoNotPassAnExportThatAnErrorFollows(t *testing.T) {
 				for _, command := range []string{
 					"check prod", "check prod/nodes_config.json prod/bifrost_config.json", "golden check prod",
 					"golden check --only new prod", "golden accept prod", "diff --only new before prod",
-					"upgrade --to 1.8 --assume-healthy prod", "whatif --assume-healthy --without N4 prod",
+					"upgrade --to 1.7 --assume-healthy prod", "whatif --assume-healthy --without N4 prod",
 				} {
 					expectRun(t, strings.Fields(command), wantCode)
 				}

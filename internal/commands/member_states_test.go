@@ -214,7 +214,7 @@ func (row memberRow) checkServingMembers(t *testing.T, ask func(string) memberAn
 	t.Helper()
 	passing := []string{"check", "golden check --only new"}
 	if row.copies > 1 { // a single copy is a reason of its own to refuse
-		passing = append(passing, "whatif --assume-healthy --without N7", "upgrade --assume-healthy --to 1.8")
+		passing = append(passing, "whatif --assume-healthy --without N7", "upgrade --assume-healthy --to 1.8 --uses no-delayed-calls")
 	}
 	for _, command := range passing {
 		if code := ask(command).code; code != 0 {
@@ -237,7 +237,7 @@ func (row memberRow) checkSilentMembers(t *testing.T, ask func(string) memberAns
 	}
 	mayBeUnreadable := len(row.states) >= row.copies
 	if mayBeUnreadable {
-		for _, command := range []string{"check", "whatif --assume-healthy --without N7", "upgrade --assume-healthy --to 1.8"} {
+		for _, command := range []string{"check", "whatif --assume-healthy --without N7", "upgrade --assume-healthy --to 1.8 --uses no-delayed-calls"} {
 			if code := ask(command).code; code != 1 {
 				t.Errorf("%s exits with %d, want 1, because records may be unreadable", command, code)
 			}

@@ -576,7 +576,7 @@ func TestUpgrade_CIFormatsStateDecision(t *testing.T) {
 			if f.WriteAnswer != nil || f.Name == "prometheus" { // that format has only numbers
 				continue
 			}
-			code, output, _ := runCLI(t, nil, "upgrade", "--assume-healthy", "--to", "1.8", "--format", f.Name, capture)
+			code, output, _ := runCLI(t, nil, "upgrade", "--assume-healthy", "--to", "1.8", "--uses", "no-delayed-calls", "--format", f.Name, capture)
 			if f.Name == "github" {
 				annotations := parseAnnotations(t, output)
 				assertAgreesWithResult(t, job{code == 0, wantedHeadline(code == 0), annotations}, capture != "captures/prod")

@@ -9,7 +9,7 @@
 // rollback.go). Each check adds findings, and each finding has a Class, such as Blocker or Warning.
 // The most severe class decides the verdict. Package planner then turns the restarts, and the
 // actions that the findings ask for, into numbered steps (plan.go). policy.go states which faults of
-// the cluster prevent a change.
+// the cluster prevent a change, and reservations.go when a change without such a fault gets no "go".
 //
 // Package compat lists the releases and which of them can run on each other's data, and package
 // knownfaults lists Restate's known faults. The tables of hazards are in hazards.go. Each of their

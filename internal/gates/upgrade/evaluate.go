@@ -192,6 +192,7 @@ func (e *evaluator) evaluateWithoutRelease(unknownRelease error) (*Report, error
 func (e *evaluator) conclude() {
 	e.mergeDataRisk()
 	e.mergeRestartBan()
+	e.explainDeadlock()
 	analyze.AssignFingerprints(e.report.lintFindings()...)
 	e.plan()
 	switch {
@@ -203,7 +204,7 @@ func (e *evaluator) conclude() {
 		e.report.Verdict = VerdictGo
 	}
 	e.report.Precautions = e.precautions(e.report.Verdict)
-	e.requireLiveState()
+	e.withholdGo()
 }
 
 // checkCompleteness adds a finding of the class Unknown, which prevents a "go", if a rule has

@@ -80,11 +80,13 @@ func mustParseTarget(t testing.TB, text string) (r cluster.Release) {
 	return r
 }
 
+// mustEvaluate evaluates a change, and declares that no delayed calls are sent.
 func mustEvaluate(t testing.TB, files map[string]string, to, back string) *Report {
 	t.Helper()
 	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
-		To:         mustParseTarget(t, to),
-		RollbackTo: mustParseTarget(t, back),
+		To:           mustParseTarget(t, to),
+		RollbackTo:   mustParseTarget(t, back),
+		UsedFeatures: []string{NoDelayedCalls},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -144,11 +146,11 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		blocker, step     string
 	}{
 		{"healthy-3node-1.7.12", "1.8.1", "", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.8.1"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "1.8", "", VerdictGo, "", "Restart N2 and N3 with Restate 1.8.1"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "1.8.1", "", VerdictGo, "", "Restart N2 and N3 with Restate 1.8.1"},
 		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7", VerdictGo, "", "Restart N1 with Restate 1.7.14"},
 		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7.12", VerdictGo, "", "Restart N1 with Restate 1.7.12"},
 		{"half-rolled-back", "", "1.7", VerdictGo, "", "experimental-enable-vqueues = true"},
-		{"half-rolled-back", "1.8", "", VerdictGo, "", "with Restate 1.8.1"},
+		{"half-rolled-back", "1.8.1", "", VerdictGo, "", "with Restate 1.8.1"},
 		{"healthy-3node-1.8.1-1-idle", "", "1.7.12", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.7.12"},
 		{"healthy-3node-1.8.1-1-idle", "", "1.7.2", VerdictNoGo, "too-far-back", ""},
 		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
@@ -221,12 +223,15 @@ func TestHazards_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		"metadata-in-gcs":       toml("[metadata-client]\ntype = \"object-store\"\npath = \"gs://bucket/path\"\n"),
 		"state-changes-dropped": table,
 		"backing-off-hidden":    table,
+		delayedCallsID:          table,
+		"snapshots-end":         toml("[worker.snapshots]\ndestination = \"s3://b\"\nsnapshot-interval = \"0s\"\n"),
 		"kafka-clusters": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[],"subscriptions":[],"kafka_clusters":[{"name":"k"}]}`},
-		"retention-kept":      toml("default-idempotency-retention = \"30d\"\n"),
-		"vqueues-migration":   table,
-		"delayed-calls-order": {"schema_registry.json", `{"version":2,"deployments_v2":[],"subscriptions":[]}`},
-		"invocations-limit":   toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
+		"retention-kept":           toml("default-idempotency-retention = \"30d\"\n"),
+		"vqueues-migration":        table,
+		"delayed-calls-order":      {"schema_registry.json", `{"version":2,"deployments_v2":[],"subscriptions":[]}`},
+		"invocation-status-column": {"schema_registry.json", `{"version":2,"deployments_v2":[],"subscriptions":[]}`},
+		"invocations-limit":        toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
 		"old-protocols": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
 		"latest-json-v2": {"0/latest.json",
@@ -275,6 +280,7 @@ func TestHazards_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 			} else {
 				files = withoutServices(files)
 			}
+			request.UsedFeatures = []string{NoDelayedCalls}
 			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), request)
 			if err == nil {
 				err = report.Locate()
@@ -353,7 +359,7 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		step        string
 	}{
 		{"1.7.2", "1.8", VerdictNoGo, "Upgrade to Restate 1.7.14 first"},
-		{"1.7.3", "1.8", VerdictGo, "Restart N1 with Restate 1.8.1"},
+		{"1.7.3", "1.8", VerdictGo, "Restart N1 with Restate 1.8.2"},
 		{"1.6.2", "1.8", VerdictNoGo, "Upgrade to Restate 1.7.14 first"},
 		{"1.6.2", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
 		{"1.7.12", "1.7.13", VerdictGo, "Restart N1 with Restate 1.7.13"},
@@ -366,6 +372,9 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		{"1.8.0", "back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
 		{"1.7.12", "back 1.7.3", VerdictGo, "Restart N1 with Restate 1.7.3"},
 		{"1.7.12", "1.8.1 back 1.7.3", VerdictGo, "Restart N1 with Restate 1.8.1"},
+		{"1.7.12", "1.8.2 back 1.7.8", VerdictGo, "Restart N1 with Restate 1.8.2"},
+		{"1.7.12", "1.8.2 back 1.7.7", VerdictUnknown, "Stay on 1.7.8 or newer."},
+		{"1.8.2", "back 1.7.7", VerdictUnknown, "Stay on 1.7.8 or newer."},
 		{"1.7.12", "1.8.1 back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
 		{"1.7.0", "back 1.6.0", VerdictGo, "Restart N1 with Restate 1.6.0"},
 		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the rollback target."},

@@ -67,19 +67,24 @@ func featureUsage(kind compat.Kind, name string, found detection) usage {
 	return usage{kind: kind, names: []string{name}, limit: compat.FeatureLimit(kind, name), detection: found}
 }
 
-// storageFeatureUsages returns a usage for each unknown storage feature, and one for each
-// combination of known ones. Known features are combined because the releases that support them
+// storageFeatureUsages returns a usage for each storage feature that was not measured, and one for
+// each combination of measured ones. Those are combined because the releases that support them
 // depend on the combination.
 func (e *evaluator) storageFeatureUsages() (usages []usage) {
-	isKnown := func(name string) bool { return compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }
+	limitOf := func(name string) compat.Limit { return compat.FeatureLimit(compat.StorageFeature, name) }
+	isKnown := func(name string) bool { return limitOf(name).IsKnown() }
 	byStorage := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
+	var documented []string
 	for _, name := range firstKeys(byStorage) {
-		if !isKnown(name) {
-			usages = append(usages, featureUsage(compat.StorageFeature, name, observeProcessors(byStorage[name])))
+		if limitOf(name).IsDocumented() {
+			documented = append(documented, name)
+		} else if isKnown(name) {
+			continue
 		}
+		usages = append(usages, featureUsage(compat.StorageFeature, name, observeProcessors(byStorage[name])))
 	}
 	combinations := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string {
-		return []string{strings.Join(lists.SortedUnion(p.StorageFeatures), "\n")}
+		return []string{strings.Join(lists.Without(lists.SortedUnion(p.StorageFeatures), documented), "\n")}
 	})
 	delete(combinations, "")
 	for _, combination := range firstKeys(combinations) {
@@ -315,17 +320,8 @@ func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.
 	limitHazard := used.hazardFor(target)
 	support := used.limit.Support(target)
 	isNoOlder := target.Compare(newest) >= 0
-	isOnlyInSource := support == compat.Supported && used.limit.Support(compat.JudgedAs(target)) != compat.Supported
-	isDemonstrated := isNoOlder && used.limit.Support(e.newest) == compat.Supported
 	isUndocumentedOption := used.kind == compat.Option && !used.limit.IsDocumented()
 	switch {
-	// Only the source code promises support, and the cluster does not demonstrate it.
-	case isOnlyInSource && !isDemonstrated:
-		limitHazard.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.",
-			used, target)
-		limitHazard.plannedActions = nil
-		limitHazard.oldestAllowed = cluster.Release{}
-		e.reportUnknown(check, used.detection, limitHazard)
 	case isNoOlder && used.kind == compat.Option, isNoOlder && support == compat.Unknown:
 		// The cluster already runs with it, and target is no older.
 	case support == compat.Unsupported:
@@ -543,7 +539,7 @@ func stayOn(oldest cluster.Release) actions.List {
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending
 // order.
 func FeatureNames() (names []string) {
-	names = []string{compat.RuleBookLimit().ID, rulesTrimmed}
+	names = []string{compat.RuleBookLimit().ID, rulesTrimmed, NoDelayedCalls}
 	for _, g := range rollbackHazards {
 		names = append(names, g.id)
 	}

@@ -160,7 +160,17 @@ func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
 		{"1.7.12", "1.8", "1.7", toml, option("enable-preflight-signal-recording"), VerdictNoGo, "preflight-signals"},
 		{"1.8.1", "", "1.7", toml, option("enable-inconsistent-state-mutation-cleanup"), VerdictNoGo, "state-mutation-cleanup"},
 		{"1.8.1", "", "1.8.0", toml, option("enable-preflight-signal-recording"), VerdictNoGo, "preflight-signals"},
-		{"1.9.0", "", "1.8", toml, option("enable-invocation-creation-seq"), VerdictNoGo, "invocation-creation-seq"},
+		{"1.7.12", "", "1.6", toml, option("enable-invoker-yield"), VerdictNoGo, "invoker-yield"},
+		{"1.7.12", "", "1.7.2", toml, option("enable-invoker-yield"), VerdictGo, ""},
+		{"1.8.1", "", "1.7", toml, option("enable-invocation-source-ingestion"), VerdictNoGo, "invocation-source-ingestion"},
+		{"1.8.1", "", "1.8.0", toml, option("enable-invocation-source-ingestion"), VerdictGo, ""},
+		{"1.8.1", "", "1.7", toml, option("enable-gcp-workload-identity-federation"), VerdictNoGo, "gcp-workload-identity-federation"},
+		{"1.8.2", "", "1.8.1", toml, option("enable-protocol-v8"), VerdictNoGo, "protocol-8"},
+		{"1.8.2", "", "1.8.1", toml, option("enable-write-blob-table"), VerdictNoGo, "write-blob-table"},
+		{"1.8.2", "", "1.8.1", toml, option("enable-query-operator-tables"), VerdictGo, ""},
+		{"1.8.1", "1.8.2", "1.8.1", toml, option("enable-indexes"), VerdictNoGo, "indexes"},
+		{"1.8.2", "", "1.8.1", processors,
+			processorRow(`"enabled_features":[],"enabled_storage_features":["registry","scoped-state-table"]`), VerdictNoGo, "indexes"},
 		{"1.7.12", "1.8", "", ".cluster-marker", markerFile("1.6.2", "1.5.0"), VerdictNoGo, "marker-refused"},
 		{"1.7.12", "1.7.14", "", ".cluster-marker", markerFile("1.9.0", "1.8.0"), VerdictNoGo, "marker-refused"},
 		{"1.7.12", "", "1.7.4", ".cluster-marker", markerFile("1.7.12", "1.7.9"), VerdictNoGo, "too-far-back"},
@@ -217,7 +227,8 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := maps.Clone(healthy)
 			c.change(files)
-			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(8, 1)})
+			report, err := Evaluate("test", snapshotOf(t, files), rules.All(),
+				Request{To: compat.Release(8, 1), UsedFeatures: []string{NoDelayedCalls}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -249,10 +260,10 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 		"later option, live": {"1.8.1", "", "1.7", files{settings: live("retire-journal-v1", "true")},
 			VerdictNoGo, "journal-v1-retired"},
 		"later option, in a file": {"1.8.1", "", "1.7", files{toml: inFile("retire-journal-v1")}, VerdictGo, ""},
-		"later option, newer patch runs": {"1.8.2", "", "1.7", files{toml: inFile("invocation-creation-seq")},
-			VerdictNoGo, "invocation-creation-seq"},
-		"later option, newer patch will run": {"1.7.12", "1.8.2", "1.7", files{toml: inFile("invocation-creation-seq")},
-			VerdictNoGo, "invocation-creation-seq"},
+		"later option, newer patch runs": {"1.7.20", "", "1.7", files{toml: inFile("retire-journal-v1")},
+			VerdictNoGo, "journal-v1-retired"},
+		"later option, newer patch will run": {"1.7.12", "1.7.20", "1.7.12", files{toml: inFile("retire-journal-v1")},
+			VerdictNoGo, "journal-v1-retired"},
 		"rollback stalls": {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues"), processors: with("journal_v2")},
 			VerdictNoGo, "option-not-startable"},
 		"upgrade stalls": {"1.7.0", "1.7.2", "", files{toml: inFile("vqueues"), processors: with("journal_v2")},
@@ -275,15 +286,14 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 			VerdictGo, ""},
 		"variable of a known option that is off": {"1.7.12", "1.8", "",
 			files{variables: "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES\n", settings: live("protocol-v7", "true")}, VerdictGo, ""},
-		"feature of a newer patch": {"1.8.1", "1.8.2", "", files{processors: with("byte_offsets")}, VerdictUnknown, "byte-offsets"},
-		"feature already runs":     {"1.8.2", "1.8.3", "", files{processors: with("byte_offsets")}, VerdictGo, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			maps.Copy(c.files, singleNodeFiles(c.running))
 			withoutServices(c.files)
 			report, err := Evaluate("test", snapshotOf(t, c.files), nil, Request{
-				To:         mustParseTarget(t, c.to),
-				RollbackTo: mustParseTarget(t, c.back),
+				To:           mustParseTarget(t, c.to),
+				RollbackTo:   mustParseTarget(t, c.back),
+				UsedFeatures: []string{NoDelayedCalls},
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -380,8 +390,8 @@ func TestRollback_MeasuredOptionNeedsOwnTest(t *testing.T) {
 		option, back string
 		want         bool
 	}{
-		{"invoker-yield", "1.6.2", true},
-		{"invoker-yield", "1.7.4", false}, // the target has the option
+		{"kafka-scope", "1.6.2", true},
+		{"kafka-scope", "1.7.4", false}, // the target has the option
 	} {
 		t.Run("back to "+c.back, func(t *testing.T) {
 			files := singleNodeFiles("1.7.12")

@@ -72,6 +72,8 @@ type Finding struct {
 	// isKnownToCheck is set if the check command reports the same fault for the releases that run now,
 	// so that the fault does not arise from the change.
 	isKnownToCheck bool
+	// advisesRestart is set if the title of a wait tells the operator to restart a stuck follower.
+	advisesRestart bool
 	// problems are the problems that the lint rules found, and that this blocker represents. The text
 	// report lists their nodesets below the blocker.
 	problems []*analyze.Problem

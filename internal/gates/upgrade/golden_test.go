@@ -63,6 +63,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 		diagnosis := health.Assess(s)
 		for i, release := range known {
 			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
+				request.UsedFeatures = []string{NoDelayedCalls}
 				report, err := Evaluate("test", s, rules.All(), request)
 				if err != nil {
 					continue // the request is invalid for this cluster

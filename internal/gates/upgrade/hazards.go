@@ -16,6 +16,9 @@ const (
 // compactSchemaID is the id of the hazard for a schema registry in the encoding of Restate 1.8.
 const compactSchemaID = "schema-in-bilrost"
 
+// delayedCallsID is the id of the hazard for delayed calls during the migration to vqueues.
+const delayedCallsID = "delayed-calls-crash"
+
 // A rollbackCondition says what a rollback from a minor release requires. Its text is appended to a
 // phrase such as "possible to 1.7.12", and therefore begins with punctuation.
 type rollbackCondition struct {
@@ -89,7 +92,9 @@ type hazard struct {
 	subject hazardSubject
 	// since is the release that introduced the hazard. The hazard applies to an upgrade that
 	// reaches this release, or to a rollback to an older one.
-	since     cluster.Release
+	since cluster.Release
+	// fixed is the first target of an upgrade that no longer has the hazard, or zero if there is none.
+	fixed     cluster.Release
 	isBlocker bool
 	message   string
 	detect    detector
@@ -168,6 +173,19 @@ var upgradeHazards = []hazard{
 		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
+		id: delayedCallsID, since: compat.Release(8, 0), detect: detectPendingMigration,
+		isPrecaution: true, isOptional: true, // without a declaration, withholdGo makes it an unknown
+		message: "A delayed call during the migration to vqueues can crash the cluster for good.",
+		plannedActions: actions.List{{
+			Kind: actions.Inspect,
+			Do: message.New("A delayed call is a send with a delay, from a service or through the ingress. " +
+				"This query finds those that are stored, so also ask the developers of your services."),
+			Command: message.New(`restate sql "SELECT target_service_name, target_handler_name, count(*) ` +
+				`FROM sys_invocation_status WHERE scheduled_at IS NOT NULL GROUP BY 1, 2"`),
+		}},
+		evidence: "Restate's source code; observed in 5 of 6 upgrades from 1.7.12 to 1.8.1 on an overloaded machine",
+	},
+	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
 		downtime: "Each partition is unavailable once, while it migrates to vqueues: " +
 			"about 2 minutes for each million invocations that it stores.",
@@ -175,6 +193,7 @@ var upgradeHazards = []hazard{
 			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
 			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
 			"experimental-enable-vqueues-migration-skip-completed = true on all nodes. " +
+			"Do not send delayed calls during either stage, until all partitions have migrated. " +
 			"Continue to 1.8 when most completed invocations have expired, at completed_at + completion_retention.",
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
@@ -196,7 +215,8 @@ var upgradeHazards = []hazard{
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
-		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isOptional: true,
+		id: "backing-off-hidden", since: compat.Release(8, 0), fixed: compat.Release(8, 2),
+		detect: detectPendingMigration, isOptional: true,
 		message: "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, " +
 			"and without last_failure.",
 		plannedActions: actions.List{actions.EditConfiguration.Described(
@@ -206,7 +226,7 @@ var upgradeHazards = []hazard{
 	},
 	{
 		id: "delayed-calls-order", since: compat.Release(8, 0), detect: detectPossibleServices, isOptional: true,
-		message: "Unlike 1.7.12, Restate 1.8.1 runs delayed calls that fall due within one second " +
+		message: "Unlike 1.7.12, Restate 1.8 runs delayed calls that fall due within one second " +
 			"in the order in which they were sent.",
 		evidence: "observed with 1.7.12 and 1.8.1",
 	},
@@ -233,12 +253,26 @@ var upgradeHazards = []hazard{
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
-		id: "grace-period", since: compat.Release(8, 2), detect: detectReplicatedPartitions,
+		id: "grace-period", since: compat.Release(8, 2), detect: detectReplicatedPartitions, isOptional: true,
 		message: "When a node fails, its partitions get new replicas after 5 minutes instead of within seconds.",
 		plannedActions: actions.List{actions.EditConfiguration.Described(
 			"If you need new replicas immediately, " +
 				"set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")},
-		evidence: "restatedev/restate #5667; not measured",
+		evidence: "restatedev/restate #5765; not measured",
+	},
+	{
+		id: "invocation-status-column", since: compat.Release(8, 2), detect: detectPossibleServices, isOptional: true,
+		message: "Until all nodes run 1.8.2 or newer, `restate invocations` fails, " +
+			"and so does a query that shows the column status of sys_invocation.",
+		evidence: "Restate release notes 1.8.2; not measured",
+	},
+	{
+		id: "snapshots-end", since: cluster.DefaultSnapshotInterval.Since(), detect: detectZeroInterval,
+		message: "From Restate 1.8.2 on, a snapshot-interval of zero turns automatic snapshots off, " +
+			"even with snapshot-interval-num-records. The logs are then no longer trimmed.",
+		plannedActions: actions.List{actions.EditConfiguration.Described(
+			"Remove worker.snapshots.snapshot-interval on all workers, or set it to a duration above zero.")},
+		evidence: "Restate's source code; not measured",
 	},
 	{
 		id:             "journal-v1-option",

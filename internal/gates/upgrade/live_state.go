@@ -3,7 +3,6 @@ package upgrade
 import (
 	"slices"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -13,13 +12,13 @@ import (
 // noLiveStateID is the Gate of the finding that only live state is missing for a "go".
 const noLiveStateID = string(health.NoLiveState)
 
-// requireLiveState turns a "go" that would restart nodes into "unknown" if the capture lacks live
-// state (see health.Status.NeedsLiveState). The report keeps all that planning needs, such as the
-// precautions, the downtime and the preparations. Its plan ends before the first stop of a node,
-// with a step that repeats the question on a full capture.
+// requireLiveState adds a reservation if the capture lacks live state (see
+// health.Status.NeedsLiveState). The report keeps all that planning needs, such as the precautions,
+// the downtime and the preparations. Its plan ends before the first stop of a node, with a step that
+// repeats the question on a full capture.
 func (e *evaluator) requireLiveState() {
 	r := e.report
-	if r.Verdict != VerdictGo || r.isComplete() || !e.status.NeedsLiveState() {
+	if !e.status.NeedsLiveState() {
 		return
 	}
 	warning := warningOfRestarts(r.Steps)
@@ -38,9 +37,7 @@ func (e *evaluator) requireLiveState() {
 
 	item := newFinding(upgradeBlockedID, noLiveStateID, "The capture does not show "+e.status.MissingLiveState()+".")
 	item.Missing, item.Steps = liveState, []actions.Step{recheck}
-	r.add(Unknown, item)
-	analyze.AssignFingerprints(&r.Findings[0].Finding)
-	r.Verdict, r.RestartLoop = VerdictUnknown, nil
+	r.addReservation(item)
 }
 
 // warningOfRestarts returns the first warning of a step that stops nodes, such as the downtime that
@@ -65,11 +62,7 @@ func stepsBeforeStop(steps []actions.Step) []actions.Step {
 	return slices.Clone(steps)
 }
 
-// lacksOnlyLiveState reports whether requireLiveState has changed the verdict.
+// lacksOnlyLiveState reports whether the missing live state is the only reason against a "go".
 func (r *Report) lacksOnlyLiveState() bool {
-	return len(r.Findings) > 0 && r.Findings[0].Gate == noLiveStateID
+	return r.isGoWithheld && r.Findings[0].Gate == noLiveStateID // withholdGo adds that reservation last
 }
-
-// isUnblocked reports whether the verdict is "go", or would be if the cluster is healthy. The report
-// then describes the change, instead of its obstacles.
-func (r *Report) isUnblocked() bool { return r.Verdict == VerdictGo || r.lacksOnlyLiveState() }

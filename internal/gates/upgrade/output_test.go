@@ -103,7 +103,9 @@ func evaluateFile(t *testing.T, path string) *upgrade.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := upgrade.Evaluate("test", capture, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}})
+	report, err := upgrade.Evaluate("test", capture, rules.All(), upgrade.Request{
+		To: cluster.Release{Major: 1, Minor: 8, Patch: 1}, UsedFeatures: []string{upgrade.NoDelayedCalls},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,10 +118,10 @@ func TestPrintable_BeginsWithProhibitionAt80Columns(t *testing.T) {
 		prohibition string
 		maxLines    int
 	}{
-		"upgrades/rolling-from-1.7.12/exports":        {lastRule, 23},
-		"upgrades/rolling-from-1.7.12/full.tar.gz":    {lastRule, 40},
-		"upgrades/rolling-from-1.7.12/halfway.tar.gz": {lastRule, 42},
-		"upgrades/rolling-from-1.7.12/wait.tar.gz":    {"Do not restart any node", 15},
+		"upgrades/rolling-from-1.7.12/exports":        {lastRule, 24},
+		"upgrades/rolling-from-1.7.12/full.tar.gz":    {lastRule, 41},
+		"upgrades/rolling-from-1.7.12/halfway.tar.gz": {lastRule, 43},
+		"upgrades/rolling-from-1.7.12/wait.tar.gz":    {"Do not restart any node", 16},
 		"exports/removed-node-1.7.12/4-tombstone":     {"Keep any old disk", 22},
 	} {
 		t.Run(path, func(t *testing.T) {
@@ -128,8 +130,8 @@ func TestPrintable_BeginsWithProhibitionAt80Columns(t *testing.T) {
 			if len(lines) > test.maxLines {
 				t.Errorf("the report has %d lines, want at most %d:\n%s", len(lines), test.maxLines, text)
 			}
-			if head := strings.Join(lines[:min(12, len(lines))], ""); !strings.Contains(head, test.prohibition) {
-				t.Errorf("want %q in the first 12 lines:\n%s", test.prohibition, text)
+			if head := strings.Join(lines[:min(13, len(lines))], ""); !strings.Contains(head, test.prohibition) {
+				t.Errorf("want %q in the first 13 lines:\n%s", test.prohibition, text)
 			}
 		})
 	}

@@ -185,7 +185,9 @@ func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Ob
 		item.briefTitle = e.report.checked.Verdict.WithoutProhibition().Text()
 		e.report.add(Blocker, item)
 	case obstacles[health.Recovering]:
-		e.reportWait(item, status.DescribeWait(status.Awaited(e.awaitedSpares()...)[0]))
+		awaited := status.Awaited(e.awaitedSpares()...)[0]
+		item.advisesRestart = status.MayNeedFollowerRestart(awaited)
+		e.reportWait(item, status.DescribeWait(awaited))
 	default:
 		return false
 	}

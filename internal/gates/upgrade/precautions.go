@@ -24,7 +24,7 @@ func (e *evaluator) precautions(verdict Readiness) *Precautions {
 		next = cmp.Or(e.request.To, e.request.RollbackTo)
 	}
 	var ends []string
-	isUnderWay := !next.IsZero() || e.oldest != e.newest
+	isUnderWay := e.isUnderWay(next)
 	if isUnderWay {
 		ends = append(ends, e.describeEndOfChange())
 	}
@@ -47,6 +47,12 @@ func (e *evaluator) precautions(verdict Readiness) *Precautions {
 		list = append(list, p)
 	}
 	return newPrecautions(ends, list)
+}
+
+// isUnderWay reports whether a change of release has begun, or begins with the plan. next is as for
+// mayMeet.
+func (e *evaluator) isUnderWay(next cluster.Release) bool {
+	return !next.IsZero() || e.oldest != e.newest
 }
 
 // describeEndOfChange returns the clause for Precautions.Until that describes the end of the
@@ -80,7 +86,7 @@ func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verd
 	startsFaulty := !next.IsZero() && fault.Affects(next)
 	isAffected := runsFaulty || startsFaulty
 	if !fault.Beside.IsZero() {
-		isAffected = len(e.report.exposedWorkers(fault, next)) > 0
+		isAffected = e.isUnderWay(next) && len(e.report.exposedWorkers(fault, next)) > 0
 	}
 	if !isAffected {
 		return false
@@ -90,6 +96,14 @@ func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verd
 	// the fault as not checked.
 	isUndecided := e.mayHaveJustArrived(verdict) && len(missing) > 0
 	return observed != "" || isUndecided
+}
+
+// againstDelayedCalls is the precaution against the hazard delayedCallsID. The first leader on
+// Restate 1.8 starts a call twice if the call reaches the log between that leader's announcement and
+// the migration. Calls that are already waiting do no harm.
+var againstDelayedCalls = knownfaults.Precaution{
+	Rule:   "Do not send delayed calls.",
+	Reason: "One can crash its partition for good.",
 }
 
 // againstDroppedChanges is the precaution against editing state, which applies until all partitions
@@ -120,10 +134,11 @@ func (e *evaluator) migrationPrecautions(
 		// AgainstEarlyScopes is omitted, because a known fault of mixed releases already adds it.
 		if len(pending) > 0 {
 			end = wording.If(e.request.To.IsZero(), "no partition is migrating")
-			return []knownfaults.Precaution{againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
+			return []knownfaults.Precaution{againstDelayedCalls, againstDroppedChanges},
+				cmp.Or(end, againstDroppedChanges.Until)
 		}
 	case e.mayHaveJustArrived(verdict) && !showsEnd, e.showsUnmigratedPartition():
-		return []knownfaults.Precaution{againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
+		return []knownfaults.Precaution{againstDelayedCalls, againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
 			"a full capture shows the end of the migration to vqueues" +
 				wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")")
 	}

@@ -47,6 +47,7 @@ func TestPrecautions_Decisions(t *testing.T) {
 		undone     = "can undo acknowledged writes"
 		timer      = "can fire a timer"
 		scopes     = "Do not start using scopes"
+		awakeables = "Do not complete awakeables"
 		afterwards = "also applies afterwards, until no worker runs a release from 1.7.0"
 	)
 	var (
@@ -94,6 +95,12 @@ func TestPrecautions_Decisions(t *testing.T) {
 		{"all have migrated", all(upgraded, migrated), "1.8.1", "", nil},
 		{"all run a faulty patch, on an export", all(old, export), "1.7.12", "", []string{undone}},
 
+		{"the restarts leave 1.6", runs(t, "1.6.2"), "1.7.14", "", []string{awakeables}},
+		{"the restarts bring a patch of 1.6", runs(t, "1.6.1"), "1.6.2", "", []string{awakeables}},
+		{"a rollback to 1.6", all(old, pending), "", "1.6.2", []string{awakeables}},
+		{"blocked on 1.6", all(runs(t, "1.6.2"), blocked), "1.7.14", "", nil},
+		{"all run 1.6", runs(t, "1.6.2"), "1.6.2", "", nil},
+
 		{"a later patch, during the migration", all(upgraded, pending, blocked), "1.8.2", "", []string{dropped, scopes}},
 		{"a later patch, after the migration", all(upgraded, migrated, blocked), "1.8.2", "", nil},
 		{"a later patch, while all replicas start", all(upgraded, pending, starting), "1.8.2", "", nil},
@@ -110,7 +117,10 @@ func TestPrecautions_Decisions(t *testing.T) {
 			}
 			text := unwrappedText(report)
 			stated := wording.Join(cmp.Or(report.Precautions, &Precautions{}).Rules, " ")
-			for _, phrase := range []string{dropped, undone, timer, scopes, afterwards} {
+			if got, want := strings.HasPrefix(stated, againstDelayedCalls.Rule), slices.Contains(row.want, dropped); got != want {
+				t.Errorf("the precautions begin with delayed calls: %t, want %t\n%s", got, want, text)
+			}
+			for _, phrase := range []string{dropped, undone, timer, scopes, afterwards, awakeables} {
 				if got, want := strings.Contains(stated, phrase), slices.Contains(row.want, phrase); got != want {
 					t.Errorf("the precautions of the %s have %q: %t, want %t\n%s", report.Verdict, phrase, got, want, text)
 				}
@@ -127,7 +137,9 @@ func TestPrecautions_Decisions(t *testing.T) {
 
 // The text of a "go" leaves out each warning with isPrecaution, so it must print the precaution.
 func TestPrintable_HiddenWarningHasItsPrecaution(t *testing.T) {
-	precautionOfHazard := map[string]*knownfaults.Precaution{"state-changes-dropped": &againstDroppedChanges}
+	precautionOfHazard := map[string]*knownfaults.Precaution{
+		"state-changes-dropped": &againstDroppedChanges, delayedCallsID: &againstDelayedCalls,
+	}
 	isUntested := make(map[string]bool)
 	for _, g := range slices.Concat(upgradeHazards, rollbackHazards) {
 		isUntested[g.id] = isUntested[g.id] || g.isPrecaution
@@ -172,7 +184,8 @@ func allowedChanges(t *testing.T) (reports []*Report) {
 		{"1.8.1", "", "1.7.14"},
 	} {
 		request := Request{
-			To: mustParseTarget(t, row.to), RollbackTo: mustParseTarget(t, row.back), UsedFeatures: []string{NoFeature},
+			To: mustParseTarget(t, row.to), RollbackTo: mustParseTarget(t, row.back),
+			UsedFeatures: []string{NoFeature, NoDelayedCalls},
 		}
 		for _, state := range []given.Fact{replicasReport(), replicasReport(evidence.VqueuesFeature), given.OnlyMetadata} {
 			capture := given.Cluster(t, runs(t, strings.Fields(row.running)...), state)

@@ -55,7 +55,8 @@ func addUpgrade(p *page.Page, result *Report) {
 // names of the nodes. Unless ShowAll is set, it leaves out the facts that other lines already
 // state, and the names of the nodes if the report is unlikely to mention a node.
 func addCaptureFacts(p *page.Page, result *Report) {
-	isNameMissing := result.Verdict == VerdictGo && result.isHalfUpgraded() // that headline omits the cluster name
+	isNameMissing := result.Verdict == VerdictGo && result.isHalfUpgraded() || // these headlines omit the cluster name
+		result.isGoWithheld && !result.checked.Health.NeedsLiveState()
 	listsReleases := p.ShowAll || !result.runsOneRelease()
 	if isNameMissing || listsReleases || !result.CapturedAt.IsZero() {
 		header := diagnosis.FormatGateHeader(result.ClusterName, &result.checked.Inventory, result.CapturedAt)
@@ -197,7 +198,8 @@ func upgradeVerdict(result *Report) page.RichText {
 		return page.Join(page.Green.Span("DONE"), ": ", describeCompletion(result, subject),
 			wording.If(result.hasMigrated(), ", and all partitions have migrated"), ".")
 	case result.mustOnlyWait():
-		return page.Join(page.Amber.Span("WAIT"), ": ", result.Findings[0].briefTitle, " Do not restart any node yet.",
+		return page.Join(page.Amber.Span("WAIT"), ": ", result.Findings[0].briefTitle,
+			" Do not restart any ", wording.If(result.Findings[0].advisesRestart, "other "), "node yet.",
 			wording.If(result.isComplete(), " "+wording.Capitalize(describeCompletion(result, subject))+"."))
 	case result.isComplete() && result.Verdict == VerdictNoGo && hasOneTarget:
 		return page.Join(page.Red.Span("NO-GO"), ": ", describeCompletion(result, subject), ", but a blocker remains.")
@@ -206,6 +208,8 @@ func upgradeVerdict(result *Report) page.RichText {
 	case result.lacksOnlyLiveState():
 		return page.Join(page.Amber.Span("UNKNOWN"), ": nothing in the metadata blocks ", describeChange(result), ".",
 			wording.If(result.needsSetting, " It needs the setting below."), forbidsNewer)
+	case result.isGoWithheld:
+		return page.Join(page.Amber.Span("UNKNOWN"), ": ", wording.Uncapitalize(result.Findings[0].Title), forbidsNewer)
 	case result.Verdict == VerdictUnknown:
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
@@ -321,8 +325,8 @@ func addWarnings(p *page.Page, dir string, all []Finding) {
 }
 
 func isChangeInBehavior(f Finding) bool {
-	isOwnHazard := func(h hazard) bool { return h.id == f.Gate }
-	return f.Rule == upgradeCaveatID && slices.ContainsFunc(upgradeHazards, isOwnHazard)
+	isOwnHazard := func(h hazard) bool { return h.id == f.Gate && !h.isPrecaution }
+	return f.Rule == upgradeCaveatID && (f.Gate == defaultSnapshotsID || slices.ContainsFunc(upgradeHazards, isOwnHazard))
 }
 
 // addRollback adds the line that says which rollback remains possible after an upgrade. The line
@@ -355,6 +359,7 @@ var uncheckedSubjects = map[string]string{
 	"cluster-features":   "the features in use",
 	"partition-features": "the features in use",
 	"options":            "the options of the nodes",
+	defaultSnapshotsID:   "the options of the nodes",
 	"old-protocols":      "old SDKs",
 	"known-faults":       "some known faults",
 }

@@ -11,11 +11,12 @@ import (
 // do, the downtime, whether the change can be undone, and the steps. It returns a noun phrase for
 // each part that it left out because ShowAll is not set.
 func addProcedure(p *page.Page, result *Report) (omitted []string) {
+	addReservations(p, result)
 	if result.lacksLiveState() {
 		addLiveStateRequest(p, result)
 	}
 	if result.hasMigrated() {
-		p.AddLine("The prohibitions of the upgrade have ended: you may edit state and use scopes.")
+		p.AddLine("The prohibitions of the upgrade have ended: you may edit state, use scopes and send delayed calls.")
 	}
 	addMeanwhile(p, result)
 	if result.SaferRelease != "" && (result.targetLosesWrites || p.ShowAll) {
@@ -42,12 +43,29 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	return omitted
 }
 
+// addReservations adds why an unblocked change gets no "go", and what the operator can check. It
+// leaves out the title that the headline states, and what addLiveStateRequest prints.
+func addReservations(p *page.Page, result *Report) {
+	for i, item := range result.ofClass(Unknown) {
+		if item.Gate == noLiveStateID {
+			continue
+		}
+		if i > 0 {
+			p.AddLine(page.Amber.Span(item.Title))
+		}
+		for _, step := range item.Steps {
+			p.AddLine(page.Prose(step.Do.String()))
+			p.AddIndented(itemIndent, page.Code.Span(step.Command.String())).NoWrap = true
+		}
+	}
+}
+
 // addLiveStateRequest says what the capture lacks, and gives the command that asks again on a full
 // capture.
 func addLiveStateRequest(p *page.Page, result *Report) {
 	missing := result.checked.Health.MissingLiveState()
 	run := "Run this " + result.checked.CapturePlace() + wording.If(!result.isComplete(), " before any restart") + ":"
-	if result.lacksOnlyLiveState() { // the headline omits the cluster name
+	if result.isGoWithheld && result.checked.Health.NeedsLiveState() { // the headline omits the cluster name
 		p.AddLine("The capture", wording.If(result.ClusterName != "", " of "+result.ClusterName.String()),
 			" does not show ", missing, ". ", diagnosis.AssumeHealthyHint, " ", run)
 	} else {

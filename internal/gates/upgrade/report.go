@@ -70,6 +70,7 @@ type Report struct {
 
 	forbidden    string // what the check command forbids; empty in an Alternative, to print it once
 	needsSetting bool   // the rollback works only with experimental-enable-vqueues
+	isGoWithheld bool   // all findings of the class Unknown are reservations: see withholdGo
 	commands     []stepCommand
 	request      Request
 	checked      *diagnosis.Result // the result of the lint rules for the running releases

@@ -19,6 +19,10 @@ const NoFeature = "none"
 // the last change of the concurrency rules.
 const rulesTrimmed = "rules-trimmed"
 
+// NoDelayedCalls is the entry of Request.UsedFeatures that declares that no delayed call is sent
+// until all partitions have migrated to vqueues. NoFeature does not imply it.
+const NoDelayedCalls = "no-delayed-calls"
+
 // A Request describes an upgrade or a rollback to evaluate. At least one of To and RollbackTo must
 // be non-zero.
 type Request struct {
@@ -33,7 +37,7 @@ type Request struct {
 	// patch number of From is an assumption.
 	IsPatchAssumed bool
 	// UsedFeatures declares features that are in use although the capture may not show them. See
-	// FeatureNames, NoFeature and rulesTrimmed.
+	// FeatureNames, NoFeature, NoDelayedCalls and rulesTrimmed.
 	UsedFeatures []string
 	// RequireComplete makes the verdict unknown if anything could not be checked.
 	RequireComplete bool
@@ -88,19 +92,20 @@ const newerPatchID = "newer-patch"
 
 // checkNewerPatches adds a warning for each release of the change that is a hotfix, or is newer
 // than all known patches of its minor release. restate-lint applies the facts of an older patch to
-// such a release (see compat.JudgedAs).
+// such a release (see compat.JudgedAs). A target of the second kind also gets no "go": see
+// withholdGo.
 func (e *evaluator) checkNewerPatches() {
 	for _, release := range slices.Compact([]cluster.Release{e.request.RollbackTo, e.newest, e.request.To}) {
-		switch judged := compat.JudgedAs(release); judged {
-		case release:
-		case release.Base():
-			e.report.add(Warning, newFinding(upgradeBlockedID, newerPatchID,
-				fmt.Sprintf("Restate %v is a hotfix, and is judged as %v. Another release or hotfix may lack its "+
-					"fixes, so read its release notes.", release, judged)))
-		default:
-			e.report.add(Warning, newFinding(upgradeBlockedID, newerPatchID,
-				fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, plus any risks that are "+
-					"already known for later patches, so read its release notes.", release, judged)))
+		judged := compat.JudgedAs(release)
+		item := newFinding(upgradeBlockedID, newerPatchID, fmt.Sprintf("Restate %v is a hotfix, and is judged as %v. "+
+			"Another release or hotfix may lack its fixes, so read its release notes.", release, judged))
+		if compat.IsUnknownPatch(release) {
+			item.Title = fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, plus any risks "+
+				"that are already known for later patches, so read its release notes.", release, judged)
+		}
+		item.hazard.subject.release = release
+		if judged != release {
+			e.report.add(Warning, item)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/repair/remedies"
 	"restate-lint/rules/knownfaults"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/compat"
 	"restate-lint/snapshots/documents"
@@ -27,6 +28,8 @@ func (e *evaluator) checkRollback() {
 	e.checkCompatibility(noRollbackID, target, newest)
 	e.checkOptionsApply(noRollbackID, target)
 	e.checkRuleBook(target)
+	e.checkTrimsAfterRollback(target, newest)
+	e.checkAutomaticFeatures(target, newest)
 	for _, h := range rollbackHazards {
 		isCrossed := target.Compare(h.since) < 0 && h.since.Compare(newest) <= 0
 		if !isCrossed {
@@ -66,6 +69,22 @@ func (e *evaluator) checkRollbackDistance(target, newest cluster.Release) {
 		plannedActions: actions.List{actions.ChooseRelease.Described(
 			"Choose {} as the rollback target.", advised)},
 	}, noRollbackID, e.runningReleases())
+}
+
+// checkAutomaticFeatures reports a rollback to target as unknown if the release newest can enable a
+// partition feature by itself that target lacks. A leader on Restate 1.8.2 does that at any
+// election, even during the rollback, if its partition store was created by 1.8.
+func (e *evaluator) checkAutomaticFeatures(target, newest cluster.Release) {
+	const feature = "preflight_invocation_termination_retention"
+	used := featureUsage(compat.PartitionFeature, feature, e.runningReleases())
+	isBlocked := e.hasFeature(feature) || target.Compare(compat.Lookup(newest).MinRollbackTo) < 0
+	if isBlocked || newest.Compare(compat.Release(8, 2)) < 0 || used.limit.Support(target) == compat.Supported {
+		return
+	}
+	h := used.hazardFor(target)
+	h.message = fmt.Sprintf("Restate %v can enable %v by itself, which %v does not support.", newest, used, target)
+	h.evidence = "Restate's source code; not measured"
+	e.reportUnknown(noRollbackID, used.detection, h)
 }
 
 // checkSchemaEncoding reports a rollback to target as unknown if the schema registry may be stored
@@ -181,8 +200,9 @@ func (e *evaluator) adviseRollback(restarts Restarts) RollbackAdvice {
 	return RollbackAdvice{
 		RollbackOutlook: outlook + condition.full,
 		briefOutlook:    outlook + cmp.Or(condition.brief, condition.full),
-		// Omit --from and --uses: what they declare may no longer be true after the upgrade.
-		rollbackQuestion: "upgrade --rollback-to " + target.String() + e.request.sharedFlags(),
+		// Omit --from and the used features: what they declare may no longer be true after the upgrade.
+		rollbackQuestion: "upgrade --rollback-to " + target.String() +
+			wording.If(e.declares(NoDelayedCalls), " --uses "+NoDelayedCalls) + e.request.sharedFlags(),
 	}
 }
 
@@ -197,6 +217,8 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 		return fmt.Sprintf("not possible to %v. %s", target, trial.report.ofClass(Blocker)[0].Title), false
 	case trial.report.has(Unknown):
 		return fmt.Sprintf("unknown for %v. %s", target, trial.report.ofClass(Unknown)[0].Title), false
+	case compat.IsUnknownPatch(target):
+		return fmt.Sprintf("unknown for %v, which is newer than all known patches.", target), false
 	}
 	return fmt.Sprintf("possible to %v", target), true
 }

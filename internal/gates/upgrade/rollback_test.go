@@ -37,11 +37,12 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12, or better to 1.7.14"},
 		// a feature that 1.7.3 does not support
 		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12, or better to 1.7.14"},
-		{"1.8.1", "preflight_signal_recording", "1.8",
+		{"1.8.1", "preflight_signal_recording", "1.8.1",
 			"not possible to 1.7.14. Restate 1.7.14 does not support the partition feature preflight"},
 		{"1.6.0", "journal_v2", "1.6", "possible to 1.6.0"},
 		{"1.6.2", "journal_v2", "1.6", "not possible to 1.5.3. Restate 1.5.3 does not support the partition feature journal_v2"},
-		{"1.8.1", "byte_offsets", "1.8", ""},
+		{"1.8.1", "byte_offsets", "1.8.1", ""},
+		{"1.7.20", "journal_v2", "1.8", "unknown for 1.7.20"},
 		{"1.8.1", "tomorrow", "1.8", ""},
 	} {
 		t.Run(c.feature+" from "+routeName(c.running, c.to, ""), func(t *testing.T) {

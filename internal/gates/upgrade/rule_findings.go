@@ -113,7 +113,7 @@ func (e *evaluator) reportProblem(problem *analyze.Problem, goals []remedies.Goa
 		}
 		item.goals = slices.Concat(planner.Goals(e.status), goals) // the same goals as in the plan of check
 		e.report.add(Blocker, item)
-	case slices.ContainsFunc(problem.Findings(), (*lint.Finding).AwaitsTrim):
+	case slices.ContainsFunc(problem.Findings(), (*lint.Finding).AwaitsTrim) && !e.awaitsNewerRelease(goals):
 		e.reportUnfinishedTrim(item)
 	case problem.Severity == lint.Warning && isWorse:
 		e.report.add(Warning, item)

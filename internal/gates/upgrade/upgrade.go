@@ -34,10 +34,12 @@ func (e *evaluator) checkUpgrade(next cluster.Release) {
 	e.checkCompatibility(upgradeBlockedID, next, maxRelease(e.newest, next))
 	e.checkOptionUpgrades(next)
 	e.checkOptionsApply(upgradeBlockedID, next)
+	e.checkDefaultSnapshots(next)
 	for i := range upgradeHazards {
 		h := &upgradeHazards[i]
 		isCrossed := e.oldest.Compare(h.since) < 0 && h.since.Compare(next) <= 0
-		if isCrossed {
+		isFixed := !h.fixed.IsZero() && h.fixed.Compare(next) <= 0
+		if isCrossed && !isFixed {
 			e.reportHazard(h, upgradeBlockedID, h.detect(e.Capture))
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "compact-schema")
 	files["metadata/nodes_config.json"] = strings.Replace(files["metadata/nodes_config.json"], `"1.8.1"`, `"1.7.12"`, 1)
-	report := mustEvaluate(t, files, "1.8", "")
+	report := mustEvaluate(t, files, "1.8.1", "")
 	assertVerdict(t, report, VerdictGo)
 	if steps, want := stepsText(report), "Restart n2 (N8) with Restate 1.8.1."; !strings.Contains(steps, want) {
 		t.Errorf("want %q in the steps:\n%s", want, steps)

@@ -22,7 +22,7 @@ func checkGatesSayWhatTheyExitWith(t *testing.T, r *checkedCapture) bool {
 	if up := diagnosis.ResponsiveNodes(r.Capture, r.Health); len(up) > 0 {
 		node = slices.Max(up).String()
 	}
-	change := "upgrade --to 1.8"
+	change := "upgrade --to 1.8 --uses no-delayed-calls"
 	if r.Capture.Release().Oldest().Compare(cluster.Release{Major: 1, Minor: 8}) >= 0 {
 		change = "upgrade --rollback-to 1.7"
 	}

@@ -36,7 +36,7 @@ var (
 // Wherever --assume-healthy gives a yes on the files of a full capture, the answer without it must
 // be unknown in every format. On the full capture itself, the flag must change nothing.
 func TestGates_GiveNoYesWithoutLiveState(t *testing.T) {
-	everyday := []string{"upgrade --to latest", "whatif --without N1", "whatif --replication 2"}
+	everyday := []string{"upgrade --to latest --uses no-delayed-calls", "whatif --without N1", "whatif --replication 2"}
 	for name, questions := range map[string][]string{
 		testpath.Captures("layouts/one-node-killed/down.tar.gz"):                        everyday,
 		testpath.Captures("restarts/node-catching-up/capture.tar.gz"):                   everyday[1:],

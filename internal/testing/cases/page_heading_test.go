@@ -17,7 +17,7 @@ var pageCommands = []string{
 	"whatif --without N1", "whatif --without N1 --require-complete", "whatif --without N1 --assume-healthy",
 	"whatif --survey", "whatif --survey --require-complete", "whatif --replication 2",
 	"whatif --replication 2 --require-complete", "removable N1", "removable N4 --assume-healthy", "removable --survey",
-	"upgrade --to 1.8", "upgrade --to 1.8 --require-complete", "upgrade --to 1.8 --assume-healthy",
+	"upgrade --to 1.8", "upgrade --to 1.8 --require-complete", "upgrade --to 1.8 --assume-healthy --uses no-delayed-calls",
 	"upgrade --rollback-to 1.7", "diff HEALTHY", "timeline",
 }
 

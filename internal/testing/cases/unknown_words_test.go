@@ -120,7 +120,9 @@ func goodAnswers(t *testing.T, files fstest.MapFS) map[string]bool {
 		answers[id.String()+" is removable"] = removal.Verdict == removable.RemovalSafe
 		answers[id.String()+" may stop"] = result.MayStop(new(sim.Budget), id).Answer == health.Yes
 	}
-	gate, err := upgrade.Evaluate("", capture, rules.All(), upgrade.Request{To: cluster.NewestKnownRelease()})
+	gate, err := upgrade.Evaluate("", capture, rules.All(), upgrade.Request{
+		To: cluster.NewestKnownRelease(), UsedFeatures: []string{upgrade.NoDelayedCalls},
+	})
 	answers["upgrade says go"] = err == nil && gate.Verdict == upgrade.VerdictGo
 	return answers
 }

@@ -5,7 +5,7 @@
   json: {answer: unknown, obstacle: incomplete}
 
 # Eight seconds after the second restart of a correct upgrade. Eight seconds later, the answer was GO.
-- run: upgrade --to 1.8 captures.tar.zst/catching-up
+- run: upgrade --to 1.8.1 captures.tar.zst/catching-up
   exit: [1]
   says: ['^WAIT.* of \d nodes runs? 1\.8\.1\. After the wait, N\d is next', 'A rollback to \S+ has to wait']
 

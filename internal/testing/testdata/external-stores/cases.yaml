@@ -66,7 +66,7 @@
 - run: check registry-size/full.tar.gz
   exit: [1]
   says: ['metadata-oversize', '9\d% of the message size limit']
-- run: upgrade --to 1.8.1 --config registry-size/limit.yaml registry-size/two-thirds.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --config registry-size/limit.yaml registry-size/two-thirds.tar.gz
   exit: [0]
   never: ['size limit']
 

@@ -19,7 +19,7 @@
   json:
     'nodes.0.blockers.#.kind': [nodeset-trimmed]
     'nodes.0.steps.#.action': [trim-logs]
-- run: upgrade --to 1.8 unfinished-trim.tar.gz
+- run: upgrade --to 1.8 --uses no-delayed-calls unfinished-trim.tar.gz
   exit: [0]
   says: ['N4', '(?s)\nSteps.*--trim-log']
 
@@ -130,7 +130,7 @@
   exit: [1]
 
 # Exported during a lasting outage, which had left all logs sealed.
-- run: upgrade --assume-healthy --to 1.8.2 sealed-export.tar.gz
+- run: upgrade --assume-healthy --to 1.8.2 --uses no-delayed-calls sealed-export.tar.gz
   exit: [0]
   says: ['^.*\nLogs 0-3 are not writable in this export', 'check a full capture']
 

@@ -185,10 +185,10 @@
 
 # Restate 1.7.12. While N1 was stopped for the upgrade, a kill -9 of N2 and N3 stopped three partitions. All writes
 # returned with N1.
-- run: upgrade --to 1.8.1 upgrade-with-single-copies/before.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls upgrade-with-single-copies/before.tar.gz
   exit: [0]
   says: ['(?i)(only|single|one) cop(y|ies)|segment-replication-outdated']
-- run: upgrade --to 1.8.1 upgrade-with-single-copies/before.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls upgrade-with-single-copies/before.tar.gz
   exit: [0]
   says: ['\AGO']
 - run: whatif --without N1 upgrade-with-single-copies/before.tar.gz
@@ -239,7 +239,7 @@
 - run: check --steps trim-that-left-the-only-copies/before.tar.gz
   exit: [0]
   says: ['lists only the last segment']
-- run: upgrade --to 1.8.1 upgrade-with-single-copies/before.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls upgrade-with-single-copies/before.tar.gz
   exit: [0]
   says: ['N1 has the only copy', 'keep its disk', 'Create snapshots first']
 - run: check new-voter-has-a-wrong-address/capture.tar.gz

@@ -11,7 +11,7 @@
 - run: whatif --without N1 one-node-killed/down.tar.gz/capture/metadata
   exit: [3]
   json: {answer: unknown, obstacle: no-live-state}
-- run: upgrade --to 1.8 one-node-killed/down.tar.gz/capture/metadata
+- run: upgrade --to 1.8 --uses no-delayed-calls one-node-killed/down.tar.gz/capture/metadata
   exit: [3]
   json: {verdict: unknown, 'findings.#(class=="unknown")#.gate': [no-live-state]}
   says: ['\AUNKNOWN: nothing in the metadata blocks the upgrade to [\d.]+\n', 'Meanwhile:', 'Downtime:', 'Back up', 'Rollback:']

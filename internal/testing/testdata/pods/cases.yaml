@@ -119,7 +119,7 @@
   never: ['POD_NAMESPACE']
 
 # The address of this capture resolves only in a pod, where restate-lint is not installed.
-- run: upgrade --to 1.8 captured-with-kubectl-exec.tar.gz
+- run: upgrade --to 1.8.1 captured-with-kubectl-exec.tar.gz
   exit: [0]
   says: ['restate-lint upgrade --rollback-to \S+ NEW-CAPTURE']
   never: ['\| sh']

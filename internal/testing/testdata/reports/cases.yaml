@@ -82,14 +82,14 @@
   says: ['With or without the removal, losing N1 or N2 would prevent', 'After the removal, losing N1 or N2 would break']
 
 # A go keeps the known faults and the downtime, and says whether the running release can come back.
-- run: upgrade --assume-healthy --to 1.8.1 ../exports/healthy-3node-1.7.12
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls ../exports/healthy-3node-1.7.12
   exit: [0]
   json:
     'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
     restart_loop.0: set -e
   says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once', 'Run this on a node']
   never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
-- run: upgrade --assume-healthy --all --to 1.8.1 ../exports/healthy-3node-1.7.12
+- run: upgrade --assume-healthy --all --to 1.8.1 --uses no-delayed-calls ../exports/healthy-3node-1.7.12
   exit: [0]
   says: ['gate whatif', 'migrates to vqueues once', '#5416', 'over later writes', 'snapshot-unusable']
 
@@ -235,7 +235,7 @@
     'captures.0.problems.0.letter': null
 
 # A go lifts each restriction that it imposes.
-- run: upgrade --to 1.8.1 ../upgrades/healthy-1.7.12/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls ../upgrades/healthy-1.7.12/capture.tar.gz
   exit: [0]
   says: ['(?s)Until all nodes run 1\.8\.1 and the migration .*Do not edit state.*using scopes.*\nSteps\n.*Restart N.*until the answer is DONE']
 
@@ -245,7 +245,7 @@
   says: ['(?s)\ADONE.*Afterwards.*Search the server logs']
 
 # One full capture answers all that two documents leave open.
-- run: upgrade --assume-healthy --to 1.8.1 ../upgrades/healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls ../upgrades/healthy-1.7.12/documents
   exit: [0]
   says: ['(?s)whether all nodes are up.*Run this on a node']
   never: ['missing: sql']

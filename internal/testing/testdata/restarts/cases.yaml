@@ -42,7 +42,7 @@
   says: ['region1', 'does not meet --require-fault-tolerance']
 
 # N3 of three log servers is read-only. No partition was available while N1, and then N2, restarted.
-- run: upgrade --to 1.8.1 one-of-three-read-only/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls one-of-three-read-only/capture.tar.gz
   exit: [0]
   says: ['stops\s+all\s+partitions', 'N3[^.]*\s+is\s+read-only']
   never: ['partial', 'partitions\s+1-3']

@@ -65,7 +65,7 @@
   json:
     answer: 'yes'
 
-- run: upgrade --to 1.8.1 role-of-a-disabled-log-server/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls role-of-a-disabled-log-server/capture.tar.gz
   exit: [0]
   says: ['\AGO', '(?i)cannot restart|log-server from the roles']
 

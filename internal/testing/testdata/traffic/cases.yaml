@@ -174,7 +174,7 @@
   exit: [0]
   never: ['node-hanging|node-disk-full|DEGRADED|OUTAGE']
 
-- run: upgrade --to 1.8.1 busy-log-servers/writes.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls busy-log-servers/writes.tar.gz
   exit: [0]
   says: ['\AGO']
 

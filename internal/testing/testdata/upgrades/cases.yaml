@@ -21,7 +21,7 @@
   says: ['^NO-GO', 'cannot start on data', '1\.7\.3 or newer']
 
 # restate.toml sets the old default, which then applied to the node instead of each partition.
-- run: upgrade --to 1.8.1 captures.tar.zst/limit-set-to-old-default/before
+- run: upgrade --to 1.8.1 --uses no-delayed-calls captures.tar.zst/limit-set-to-old-default/before
   exit: [0]
   says: ['concurrent-invocations-limit applies']
 
@@ -81,21 +81,21 @@
   says: ['(?s)blocker.*Remediation.*Restate 1\.7\.14 first']
 
 # The migration dropped a state change that waited for a locked object.
-- run: upgrade --to 1.8.1 captures.tar.zst/upgrade-drops-state-change/before
+- run: upgrade --to 1.8.1 --uses no-delayed-calls captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
   says: ['drops pending state changes', '(?s)Restart N1.*until the answer is DONE']
   never: ['concurrent-invocations-limit applies', 'judged as']
-- run: upgrade --to 1.8.1 --all captures.tar.zst/upgrade-drops-state-change/before
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --all captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
   says: [backing-off, Ignoring inboxed state mutation, delayed calls that fall due within one second]
-- run: upgrade --to 1.8.2 captures.tar.zst/upgrade-drops-state-change/before
-  exit: [0]
-  says: ['^GO', 'judged as 1\.8\.1']
+- run: upgrade --to 1.8.9 --uses no-delayed-calls captures.tar.zst/upgrade-drops-state-change/before
+  exit: [3]
+  says: ['^UNKNOWN', 'Judged as 1\.8\.2, the newest known patch, it would get a GO']
 - run: upgrade --to 1.9 captures.tar.zst/upgrade-drops-state-change/before
   exit: [3]
   says: ['^UNKNOWN']
   never: ['Restart N1']
-- run: check --target-version 1.8 captures.tar.zst/upgrade-drops-state-change/before
+- run: check --target-version 1.8.1 captures.tar.zst/upgrade-drops-state-change/before
   exit: [2]
   says: ['restate-lint upgrade --to 1\.8\.1']
 
@@ -140,7 +140,7 @@
     - 'ignores the setting worker.invoker.connect-timeout'
     - 'ignores the setting default-idempotency-retention'
   never: ['(?s)(setting-ignored.*){4}', 'cannot replay']
-- run: upgrade --to 1.8.1 captures.tar.zst/moved-settings/capture
+- run: upgrade --to 1.8.1 --uses no-delayed-calls captures.tar.zst/moved-settings/capture
   exit: [0]
   never: ['setting-ignored']
 
@@ -163,7 +163,7 @@
 - run: upgrade --to 1.7.12 captures.tar.zst/single-copy/before
   exit: [0]
   says: ['warning Each record has only one copy', 'causes downtime']
-- run: upgrade --to 1.8.1 captures.tar.zst/single-copy/halfway
+- run: upgrade --to 1.8.1 --uses no-delayed-calls captures.tar.zst/single-copy/halfway
   exit: [0]
   says: ['Restart N2, N3 and N4', '#5416', 'start using scopes']
   never: ['\d\. Start a third node']
@@ -185,24 +185,24 @@
 
 # A healthy cluster on 1.7.12. 1.7.13 fixes a loss of writes in mixed clusters, and each partition is
 # unavailable while it migrates.
-- run: upgrade --to 1.8.1 healthy-1.7.12/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls healthy-1.7.12/capture.tar.gz
   exit: [0]
   says: &decision
     - '(?s)^GO: .*\nMeanwhile: .*1\.7\.14 first.*\nDowntime: [^\n]*migrates.*\nRollback: '
     - '(?s)Do not edit state.*pending state changes.*#5416.*Back up .*one node from a backup can lose'
-- run: upgrade --assume-healthy --to 1.8.1 healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls healthy-1.7.12/documents
   exit: [0]
   says: *decision
   json: {'findings.#(gate=="known-faults").class': undecided}
   never: [AVAILABLE, tolerates]
 
 # The rollback plan is written before the upgrade, so its setting must be known by then.
-- run: upgrade --to 1.8.1 --rollback-to 1.7.12 healthy-1.7.12/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --rollback-to 1.7.12 healthy-1.7.12/capture.tar.gz
   exit: [0]
   says:
     - 'Rollback: Possible to 1\.7\.12[^:]*experimental-enable-vqueues = true'
   never: ['(?s)Stop editing.*Stop editing']
-- run: upgrade --to 1.8.1 --rollback-to 1.7.14 healthy-1.7.12/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --rollback-to 1.7.14 healthy-1.7.12/capture.tar.gz
   exit: [0]
   says: ['Rollback: Possible to 1\.7\.14']
 
@@ -226,11 +226,11 @@
   never: [warning, Stop editing, Rollback, Not checked]
 
 # The cause of a downtime is named, also if it is a node that could take more work.
-- run: upgrade --assume-healthy --to 1.8.1 healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls healthy-1.7.12/documents
   edit: [{files: nodes_config.json, replace: '(?s)^(.*?)"member"', with: '${1}"standby"'}]
   exit: [0]
   says: ['Downtime: Restarting .*', 'only 2 voters \(N\d is no voter\)']
-- run: upgrade --assume-healthy --to 1.8.1 healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls healthy-1.7.12/documents
   edit: [{files: bifrost_config.json, replace: '(node\\":|node: )2', with: '${1}3'}]
   exit: [0]
   says: ['Downtime: Restarting [^.]*\. The cluster lacks redundancy: logs 0-3 cannot spare a log server']
@@ -242,17 +242,17 @@
   says: [has an outage now]
 
 # Halfway, two exported documents do not show that the restarted node is up.
-- run: upgrade --assume-healthy --to 1.8.1 captures.tar.zst/canary/capture/metadata
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls captures.tar.zst/canary/capture/metadata
   exit: [0]
   says: ['\AGO: continue with N\d, by the metadata alone\. 1 of', '(?i)all nodes are up']
 
 # N4 is an active worker whose drained log server was set to disabled. It exited at its next start, on
 # 1.8.1 and on 1.7.12, until log-server was taken out of its roles.
-- run: upgrade --to 1.8.1 disabled-log-server/capture.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls disabled-log-server/capture.tar.gz
   exit: [0]
   says: &fix-first
     - '(?s)N4 cannot restart.*\d\. Remove log-server from the roles of N4.*\d\. Restart '
-- run: upgrade --assume-healthy --to 1.8.1 disabled-log-server/exports
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls disabled-log-server/exports
   exit: [0]
   says: [N4 cannot restart, '(?s)\nBefore: .*Remove log-server from the roles of N4']
 - run: upgrade --rollback-to 1.7.10 disabled-log-server/capture.tar.gz
@@ -263,7 +263,7 @@
   says: [replica-set]
   never: [restart-forbidden]
 # While that log server was only read-only, nothing was wrong.
-- run: upgrade --to 1.8.1 disabled-log-server/read-only.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls disabled-log-server/read-only.tar.gz
   exit: [0]
   json: {'findings.#(rule=="role-state-mismatch")': null}
 
@@ -282,7 +282,7 @@
   says: ['\ANO-GO']
 
 # The head says which release the steps install, and how to get the steps of the safer route.
-- run: upgrade --assume-healthy --to 1.8.1 --all --from 1.7.12 --uses none healthy-1.7.12/documents
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls --all --from 1.7.12 --uses none healthy-1.7.12/documents
   exit: [0]
   says:
     - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none --assume-healthy \S.*documents'
@@ -291,7 +291,7 @@
 
 # Before and during a rolling upgrade from 1.7.12 that lost no write. Nothing on which safety depends
 # needs --all, and a new capture is taken like this one.
-- run: upgrade --to 1.8.1 rolling-from-1.7.12/full.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/full.tar.gz
   exit: [0]
   says:
     - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*experimental-enable-vqueues.*#6061.*#5587.*Back up.*/cluster-health'
@@ -299,20 +299,20 @@
     - 'restate-lint upgrade --to 1\.8\.1 NEW-CAPTURE\n'
     - '--all adds .*2 changes in behavior'
   never: [' CAPTURE', 'full\.tar', preflight-signal-recording, sys_vqueues]
-- run: upgrade --to 1.8.1 --all rolling-from-1.7.12/full.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --all rolling-from-1.7.12/full.tar.gz
   exit: [0]
   says:
     - '(?s)preflight-signal-recording.*Warning: This setting makes a rollback'
     - sys_vqueues
     - '#5425'
     - 'https://github\.com/restatedev/restate/issues/6061'
-- run: upgrade --assume-healthy --to 1.8.1 rolling-from-1.7.12/exports
+- run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/exports
   exit: [0]
   says:
     - 'on a node before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
     - '(?s)Do not edit state.*1\.7\.14.*scopes.*million.*Back up.*/cluster-health.*Rollback'
   never: [CAPTURE, Restart N1, that the capture lacks]
-- run: upgrade --to 1.8.1 rolling-from-1.7.12/halfway.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/halfway.tar.gz
   exit: [0]
   says: [continue with N2, Do not edit state, '#6061', back up, 'running 1\.7\.12 on N2 and N3']
   never: [Going through]
@@ -323,11 +323,11 @@
 
 # The logs have many segments, and some trimmed ones list a removed node. The trim is a step, and the
 # workaround for #5377 is no second one.
-- run: upgrade --to 1.8.1 --all rolling-from-1.7.12/unfinished-trim.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --all rolling-from-1.7.12/unfinished-trim.tar.gz
   exit: [0]
   says: [N4, --trim-log, 'workaround from `restate-lint check']
   never: ['(?s)--trim-log.*--trim-log']
-- run: upgrade --to 1.8.1 rolling-from-1.7.12/unfinished-trim.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/unfinished-trim.tar.gz
   exit: [0]
   says: [N4, --trim-log, '#5377']
   never: [Workaround]
@@ -404,7 +404,7 @@
 - run: upgrade --rollback-to 1.7.12 rolling-from-1.7.12/down.tar.gz
   exit: [1]
   says: ['\ANO-GO', 'Do not edit state']
-- run: upgrade --to 1.8.1 rolling-from-1.7.12/halfway.tar.gz
+- run: upgrade --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/halfway.tar.gz
   exit: [0]
   says: ['\AGO', 'Do not edit state', 'experimental-enable-vqueues = true', 'restate-lint upgrade --rollback-to 1.7.14']
 - run: upgrade --to 1.8.1 ../../../../snapshots/examples/removed-node/after
@@ -636,11 +636,11 @@
   exit: [1]
   says: [Start N4]
   never: [Start N3]
-- run: upgrade --to 1.8 --config rule-off.yaml removed-node-during-rollout.tar.gz
+- run: upgrade --to 1.8.1 --config rule-off.yaml removed-node-during-rollout.tar.gz
   exit: [1]
   says: [Start N4, not edit state, 'upgrade --to 1\.8\.1 --config.*rule-off.* NEW-CAPTURE']
   never: [Start N3, check NEW-CAPTURE]
-- run: upgrade --to 1.8 --all removed-node-during-rollout.tar.gz
+- run: upgrade --to 1.8.1 --all removed-node-during-rollout.tar.gz
   exit: [1]
   says: [Start N4, 'upgrade --to 1\.8\.1 NEW-CAPTURE', 'upgrade --rollback-to 1\.7\.12 NEW-CAPTURE']
   never: [Start N3]
@@ -677,7 +677,7 @@
 - run: upgrade --to 1.8.0-rc.1 release-candidate/prod
   exit: [3]
   never: ['(?m)^GO']
-- run: upgrade --assume-healthy --to 1.8.0 release-candidate/prod
+- run: upgrade --assume-healthy --to 1.8.0 --uses no-delayed-calls release-candidate/prod
   exit: [0]
   says: ['[Dd]o not edit']
 - run: upgrade --to 1.8.0 release-candidate/candidate
@@ -743,3 +743,41 @@
   exit: [3]
   says: [no node sent its metadata, 'Do not run `restatectl provision`']
   never: [--from]
+
+# A service on 1.7.12 sends delayed calls. On an overloaded machine, 5 of 6 such upgrades to 1.8.1 ended
+# with replicas that panicked at every start.
+- run: upgrade --to 1.8.1 service-sends-delayed-calls.tar.gz
+  exit: [3]
+  json:
+    'findings.#(class=="unknown")#.gate': [delayed-calls-crash]
+    'findings.#(class=="unknown")#.rule': [upgrade-blocked]
+    restart_loop: null
+  says: ['\AUNKNOWN: a delayed call', scheduled_at IS NOT NULL, Restart N1]
+- run: upgrade --to 1.8.1 --uses none service-sends-delayed-calls.tar.gz
+  exit: [3]
+- run: upgrade --to 1.8.1 --uses no-delayed-calls service-sends-delayed-calls.tar.gz
+  exit: [0]
+  says: ['migration is complete:\s+Do not send delayed calls']
+- run: upgrade --to 1.8.1 --uses no-delayed-calls --all service-sends-delayed-calls.tar.gz
+  exit: [0]
+  says: ['in two stages.*Do not send delayed calls during either stage']
+- run: upgrade --to 1.7.14 service-sends-delayed-calls.tar.gz
+  exit: [0]
+  never: [delayed]
+
+# Edited: all logs have passed 2^32 records, so the trim that ends the finding about N4 would panic.
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit: &longLogs [{files: bifrost_config.json, replace: '(?m)^( {12})(\d+),$', with: '${1}5000000000${2},'}]
+  exit: [1]
+  says: [nodeset-removed-node, 'cannot be trimmed before all nodes run Restate 1\.8\.1', 'durability-mode = "none"']
+  never: [--trim-log]
+- run: removable N4 ../../../../snapshots/examples/removed-node/before
+  edit: *longLogs
+  exit: [1]
+  says: [Upgrade first]
+  never: [--trim-log]
+- run: upgrade --to 1.8.1 --all ../../../../snapshots/examples/removed-node/after
+  edit: *longLogs
+  exit: [1]
+  says: [no safe way to that release is known, old disk, Restate's developers]
+  never: [--trim-log]
