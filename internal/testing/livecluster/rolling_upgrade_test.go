@@ -14,19 +14,28 @@ import (
 	"restate-lint/internal/testing/recording"
 )
 
+// noDelayedCalls is the declaration without which an upgrade from 1.7 to 1.8 gets no "go".
+const noDelayedCalls = "--uses=no-delayed-calls"
+
 // upgradeAndRollBack takes a cluster from 1.7.12 to 1.8.1, and back as far as the gate allows.
 func (op *operator) upgradeAndRollBack() {
-	op.moveAll("--to", "1.8.1")
-	op.Eventually("read that the upgrade is done", func() error { // as the last step says
-		if answer := op.askUpgrade(recording.Clear, "--to", "1.8.1"); !answer.says("all partitions have migrated") {
-			return errors.New(answer.text)
-		}
-		return nil
-	})
+	op.moveAll("--to", "1.8.1", noDelayedCalls)
+	op.awaitMigration()
 	op.trimLogs()
 	op.moveAll("--rollback-to", "1.7.12")
 	op.askUpgrade(recording.NotClear, "--rollback-to", "1.6.2")
 	staysHealthy(op)
+}
+
+// awaitMigration takes the last step of an upgrade to 1.8.1: it asks until all partitions have migrated.
+func (op *operator) awaitMigration() {
+	op.Eventually("read that the upgrade is done", func() error {
+		answer := op.askUpgrade(recording.Clear, "--to", "1.8.1")
+		if !answer.says("DONE") || !answer.says("The prohibitions of the upgrade have ended") {
+			return errors.New(answer.text)
+		}
+		return nil
+	})
 }
 
 // rollBackAfterRule takes a cluster from 1.6.2 to 1.7.12, and sets a concurrency rule. That prevents
@@ -47,7 +56,7 @@ func (op *operator) rollBackAfterCrash() {
 	const old = "1.7.12"
 	var upgrade gateAnswer
 	for range len(op.nodes) / 2 {
-		upgrade = op.askUpgrade(recording.Clear, "--to", "1.8.1")
+		upgrade = op.askUpgrade(recording.Clear, "--to", "1.8.1", noDelayedCalls)
 		op.moveNext(upgrade, "1.8.1")
 	}
 	op.server = installBinary(op.t, "restate-server", old)
@@ -76,7 +85,7 @@ func (op *operator) rollBackPastDeadNode() {
 	const old = "1.7.12"
 	var dead int
 	for range 2 {
-		upgrade := op.askUpgrade(recording.Clear, "--to", "1.8.1")
+		upgrade := op.askUpgrade(recording.Clear, "--to", "1.8.1", noDelayedCalls)
 		dead = int(upgrade.Remaining[0].ID)
 		op.moveNext(upgrade, "1.8.1")
 	}
@@ -122,6 +131,11 @@ func (op *operator) followRollback(answer gateAnswer) {
 		op.t.Fatal("no partition has migrated, so the rollback would prove little")
 	}
 	op.enableVqueues()
+	op.restartRemaining(answer)
+}
+
+// restartRemaining restarts the nodes that answer lists with op.server, each after a YES from whatif.
+func (op *operator) restartRemaining(answer gateAnswer) {
 	for _, node := range answer.Remaining {
 		op.Eventually("get a YES from whatif", func() error {
 			if text := runLint(op.capture(), "whatif", "--without", node.ID.String(), "-"); !strings.HasPrefix(text, "YES") {
@@ -184,9 +198,9 @@ func (op *operator) moveNext(answer gateAnswer, release string) {
 }
 
 // moveAll asks the gate before every node, and moves the nodes to release in the gate's order.
-func (op *operator) moveAll(direction, release string) {
+func (op *operator) moveAll(direction, release string, flags ...string) {
 	for moved := range op.nodes {
-		answer := op.askUpgrade(recording.Clear, direction, release)
+		answer := op.askUpgrade(recording.Clear, append([]string{direction, release}, flags...)...)
 		if len(answer.Remaining) != len(op.nodes)-moved {
 			productFault("after %d nodes, %v remain", moved, answer.Remaining)
 		}

@@ -206,7 +206,7 @@ func runs(commands ...string) func(*operator) {
 }
 
 var scenarios = []scenario{
-	// .ci/nightly runs these nine.
+	// .ci/nightly runs these.
 	{name: "one-node", nodes: 1, run: func(op *operator) { op.repair(check, recording.Expectation{Verdict: recording.Clear}) }},
 	{name: "two-killed", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
 		op.Kill(2)
@@ -220,6 +220,7 @@ var scenarios = []scenario{
 	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},
 	{name: "rolling-restart", start: startThreeWithDefaults, run: (*operator).restartUnderTraffic},
 	{name: "upgrade-and-back", nodes: 3, release: "1.7.12", run: (*operator).upgradeAndRollBack, setUp: (*operator).trimLogs},
+	{name: "upgrade-with-delayed-calls", nodes: 3, release: "1.7.12", run: (*operator).upgradeWithDelayedCalls},
 
 	// Absent nodes.
 	{name: "erased-without-tombstone", nodes: 4, run: repairs("nodeset-unknown-node"), setUp: (*operator).eraseNode},

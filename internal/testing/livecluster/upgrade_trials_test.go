@@ -48,8 +48,8 @@ func (w *workload) askGate(from, to cluster.Release) (answer gateAnswer) {
 	}
 	for end := time.Now().Add(30 * time.Second); ; time.Sleep(time.Second) {
 		capture := w.Capture("sh")
-		output := runLint(capture, "upgrade", direction, to.String(), "--format", "json", "-")
-		answer = gateAnswer{text: runLint(capture, "upgrade", direction, to.String(), "-")}
+		output := runLint(capture, "upgrade", direction, to.String(), noDelayedCalls, "--format", "json", "-")
+		answer = gateAnswer{text: runLint(capture, "upgrade", direction, to.String(), noDelayedCalls, "-")}
 		if err := json.Unmarshal([]byte(output), &answer); err != nil {
 			w.t.Fatalf("cannot decode the output of upgrade: %v: %s", err, output)
 		}

@@ -46,6 +46,7 @@ const (
 	outputCommand          = 0x0401
 	setStateCommand        = 0x0403
 	completePromiseCommand = 0x040b
+	oneWayCallCommand      = 0x040e
 )
 
 // A phase is the part of a trial that a server is started for. The server sends it to the service
