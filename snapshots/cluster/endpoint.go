@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -18,8 +19,9 @@ type Endpoint struct {
 }
 
 // ParseEndpoint parses an address of the form http://host:port/, https://host:port/, unix:/path or
-// host:port. The port defaults to that of the scheme. The result is false if the address has no
-// valid host.
+// host:port. The port defaults to that of the scheme. The host of an address such as http://:5122/
+// defaults to 127.0.0.1, as in Restate 1.8.1 (net/address.rs). The result is false if the address is
+// malformed, or has neither a host nor a port.
 func ParseEndpoint[Address ~string](input Address) (Endpoint, bool) {
 	address := string(input)
 	if strings.HasPrefix(address, "unix:") {
@@ -29,12 +31,12 @@ func ParseEndpoint[Address ~string](input Address) (Endpoint, bool) {
 		address = "http://" + address
 	}
 	parsed, err := url.Parse(address)
-	if err != nil || parsed.Hostname() == "" {
+	if err != nil || parsed.Host == "" {
 		return Endpoint{}, false
 	}
 	e := Endpoint{
 		Scheme: strings.ToLower(parsed.Scheme),
-		Host:   strings.ToLower(parsed.Hostname()),
+		Host:   cmp.Or(strings.ToLower(parsed.Hostname()), "127.0.0.1"),
 		Port:   parsed.Port(),
 	}
 	if ip, err := netip.ParseAddr(e.Host); err == nil {

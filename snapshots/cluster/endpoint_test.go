@@ -19,7 +19,10 @@ func TestParseEndpoint_Normalizes(t *testing.T) {
 		"default HTTPS port":  {"https://node", parts{"https", "node", "443"}, true},
 		"IPv4 mapped to IPv6": {"[::ffff:10.0.0.1]:1", parts{"http", "10.0.0.1", "1"}, true},
 		"Unix socket":         {"unix:/run/socket", parts{scheme: "unix"}, true},
-		"no host":             {"http://:5122", parts{}, false},
+		"no host":             {"http://:5122/", parts{"http", "127.0.0.1", "5122"}, true},
+		"only a port":         {":5122", parts{"http", "127.0.0.1", "5122"}, true},
+		"only a scheme":       {"http:///", parts{}, false},
+		"empty":               {"", parts{}, false},
 		"invalid port":        {"node:port", parts{}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
