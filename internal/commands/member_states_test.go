@@ -300,3 +300,124 @@ func TestMemberStates_HeadlineNamesRoleAndNotDrain(t *testing.T) {
 		}
 	}
 }
+
+// writeEdited writes the documents of c to a new directory, and returns its path. It gives the only
+// partition all keys and each node the admin role, and replaces each old string by the new one.
+func writeEdited(t *testing.T, c *smallcluster.Cluster, oldnew ...string) string {
+	t.Helper()
+	var names []string
+	for i, node := range c.Nodes {
+		c.Nodes[i].Roles = append(slices.Clip(node.Roles), "admin")
+		names = append(names, fmt.Sprintf(`"n%d":%[1]d`, node.ID))
+	}
+	edits := strings.NewReplacer(slices.Concat(oldnew, []string{
+		`"end":0`, `"end":18446744073709551615`, `"name_lookup":{}`, `"name_lookup":{` + strings.Join(names, ",") + `}`,
+	})...)
+	dir := t.TempDir()
+	for name, file := range c.Files() {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(edits.Replace(string(file.Data))), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func askJSON(command, dir string) memberAnswer {
+	code, out, _ := runBuffered(append(strings.Fields(command), "--format", "json", dir))
+	return memberAnswer{code, gjson.Parse(out)}
+}
+
+// N4 was the last leader of the partition. The answers follow from the scheduler of Restate 1.8.1.
+func TestMemberStates_FreezeKeepsPartitionDown(t *testing.T) {
+	t.Parallel()
+	states := []struct {
+		name       string
+		generation string
+		roles      []string
+	}{
+		{"worker", "1", []string{"worker"}},
+		{"restarted worker", "2", []string{"worker"}},
+		{"restarted without the role", "2", nil},
+	}
+	for _, place := range []struct {
+		name, policy, current, next string
+		isDown                      [3]bool // for each of the states
+	}{
+		{"leader", "no", "[4,1]", "null", [3]bool{}},
+		{"frozen leader", "leadership", "[4,1]", "null", [3]bool{false, true, true}},
+		{"frozen leader without a replica", "leadership", "[1,2]", "null", [3]bool{true, true, true}},
+		{"only replica of a frozen placement", "placement", "[4]", "null", [3]bool{false, false, true}},
+		{"one replica of a frozen placement", "placement", "[4,1]", "null", [3]bool{}},
+		{"leaving a frozen placement", "placement", "[4]",
+			`{"version":2,"replication":"{node: 2}","replica_set":[1,2]}`, [3]bool{}},
+	} {
+		for i, state := range states {
+			t.Run(place.name+", "+state.name, func(t *testing.T) {
+				t.Parallel()
+				c := smallcluster.New()
+				c.Nodes = append(c.Nodes, smallcluster.Node{
+					ID: 4, Roles: state.roles, Storage: "provisioning", Worker: "active", Metadata: "provisioning",
+				})
+				c.Logs[0][0].Nodeset, c.Replicas = []uint32{1, 2, 3}, [][]uint32{{4}}
+				policy := `"` + place.policy + `_policy":{"freeze":{"reason":"test"}},`
+				if place.policy == "no" {
+					policy = ""
+				}
+				dir := writeEdited(t, c, `"current_generation":[4,1]`, `"current_generation":[4,`+state.generation+`]`,
+					`"replica_set":[4]`, `"replica_set":`+place.current, `"next":null`, policy+`"next":`+place.next)
+				check, isDown := askJSON("check", dir), place.isDown[i]
+				if got := check.Get("captures.0.health.partitions.unavailable.#").Int() == 1; got != isDown {
+					t.Errorf("check reports an outage: %t, want %t", got, isDown)
+				}
+				if got := check.code == 1; got != isDown {
+					t.Errorf("check exits with %d, want 1: %t", check.code, isDown)
+				}
+				if got := check.indexOf(actions.Kind("unfreeze-"+place.policy)) == 0; isDown && !got {
+					t.Errorf("the plan is %s, want the unfreeze first", check.Get("captures.0.plan.#.action"))
+				}
+				if code := askJSON("whatif --assume-healthy --without N3", dir).code; isDown && code != 1 {
+					t.Errorf("whatif exits with %d, want 1", code)
+				}
+			})
+		}
+	}
+}
+
+// N1 to N3 are the members of a sealed segment. N4 is in a region of its own.
+func TestMemberStates_TooFewLocationsBlockTrim(t *testing.T) {
+	t.Parallel()
+	zones, regions := cluster.Replication{Zone: 2}, cluster.Replication{Region: 2}
+	for _, row := range []struct {
+		replication cluster.Replication
+		locations   []string
+		isBlocked   bool
+	}{
+		{zones, []string{"r.a", "r.a", "r.b"}, false},
+		{zones, []string{"r.a", "r.a", "r.a"}, true},
+		{zones, []string{"r.a", "r", "r"}, true},
+		{regions, []string{"r.a", "r.b", "s.a"}, false},
+		{regions, []string{"r.a", "r.b", "r.c"}, true},
+	} {
+		t.Run(fmt.Sprint(row.replication, row.locations), func(t *testing.T) {
+			t.Parallel()
+			c := smallcluster.New()
+			c.Nodes = append(c.Nodes, c.Nodes[0])
+			c.Nodes[3].ID, c.Nodes[3].Location = 4, "t.a"
+			for i, location := range row.locations {
+				c.Nodes[i].Location = location
+			}
+			c.LogReplication = row.replication.String()
+			c.Logs[0] = []smallcluster.Segment{
+				{Replication: row.replication, Nodeset: []uint32{1, 2, 3}},
+				{Replication: row.replication, Nodeset: []uint32{1, 3, 4}},
+			}
+			check := askJSON("check", writeEdited(t, c))
+			if got := check.Get(`captures.0.findings.#(rule=="log-trim-blocked")`).Exists(); got != row.isBlocked {
+				t.Errorf("check reports a blocked trim: %t, want %t", got, row.isBlocked)
+			}
+			if check.indexOf(actions.TrimLogs) >= 0 {
+				t.Errorf("the plan is %s, want no trim", check.Get("captures.0.plan.#.action"))
+			}
+		})
+	}
+}

@@ -56,11 +56,11 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 }
 
 // missingMembers returns, in ascending order, the unavailable members of the sealed segments that
-// lack a write quorum. A member is unavailable if it does not accept writes, or is unresponsive,
-// impaired or still starting.
+// lack a write quorum without them. A member is unavailable if it does not accept writes, or is
+// unresponsive, impaired or still starting.
 func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
-	isSealed := func(segment health.LogPlacement) bool { return !segment.IsOpen }
-	members := health.MembersOf(lists.Filter(pass.Health.SegmentsWithoutWriteQuorum(), isSealed))
+	awaitsMembers := func(segment health.LogPlacement) bool { return !segment.IsOpen && !segment.LacksLocations }
+	members := health.MembersOf(lists.Filter(pass.Health.SegmentsWithoutWriteQuorum(), awaitsMembers))
 	missing := lists.Filter(pass.Snapshot.Nodes.Members(members), func(m cluster.Member) bool {
 		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) ||
 			pass.Health.IsImpaired(m.Node) || slices.Contains(pass.Health.NodesWith(health.NodesStarting), m.Node)
@@ -69,7 +69,8 @@ func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
 }
 
 // trimObstacle returns the end of the finding's title, which lists the missing members that block
-// the trim, as in " while N3 is down". It returns "" if no such member is known.
+// the trim, as in " while N3 is down". Without such members, it blames the locations of the
+// members, or returns "".
 func trimObstacle(pass *diagnosis.Pass, missing []cluster.NodeID) string {
 	down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
 		return slices.Contains(missing, n.ID) && pass.Health.IsUnresponsive(n.ID)
@@ -81,6 +82,10 @@ func trimObstacle(pass *diagnosis.Pass, missing []cluster.NodeID) string {
 	}
 	if len(missing) > 0 {
 		return ": old segments have no write quorum without " + phrases.NodeIDs(missing)
+	}
+	lacksLocations := func(segment health.LogPlacement) bool { return !segment.IsOpen && segment.LacksLocations }
+	if slices.ContainsFunc(pass.Health.SegmentsWithoutWriteQuorum(), lacksLocations) {
+		return " until the members of old segments are back in enough zones or regions"
 	}
 	return ""
 }

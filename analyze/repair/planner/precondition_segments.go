@@ -19,19 +19,20 @@ import (
 // This file has the preconditions for sealing and trimming segments that have lost members.
 
 // trimHasWriteQuorums guards the trim of Args.Logs. It fails if one of their segments has no write
-// quorum, and has a member that can still be brought back. It does not fail for a segment whose
-// missing members are all absent: the trim is tried, and ifTrimFails plans what follows.
+// quorum, and has a member that can still be brought back, or members in too few locations. It does
+// not fail for a segment whose missing members are all absent: the trim is tried, and ifTrimFails
+// plans what follows.
 var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
 	(*model).segmentsWithoutWriteQuorum,
 	(*model).trimAwaitsMember)
 
 // trimAwaitsMember is the quorumTest for a segment that has no write quorum, and has a member that
-// can still return.
+// can still return, to service or to its former location.
 func (m *model) trimAwaitsMember(scenario *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
 	if scenario.HasWriteQuorum(segment.Placement) != sim.No {
 		return false
 	}
-	return slices.ContainsFunc(segment.Placement.Nodeset, func(id cluster.NodeID) bool {
+	return segment.LacksLocations || slices.ContainsFunc(segment.Placement.Nodeset, func(id cluster.NodeID) bool {
 		canReturn := m.remedyFor(id) != noRemedy && !m.nodes().Member(id).State.HoldsNoData()
 		return canReturn && !slices.Contains(restored, id)
 	})

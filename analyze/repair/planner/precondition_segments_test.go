@@ -135,11 +135,20 @@ func TestMembersAreObserved_Decisions(t *testing.T) {
 
 func TestTrimHasWriteQuorums_Decisions(t *testing.T) {
 	down := given.All(given.SealedOn(1, 5), given.Down(5))
+	acrossZones := given.All(given.SealedOn(1, 5), given.Location("eu.a", 1), given.Location("eu.b", 5),
+		given.Capture(func(c *evidence.Capture) {
+			c.Logs.Get(0).Segments[0].Placement.Replication = cluster.Replication{Zone: 2}
+		}))
 	checkPrecondition(t, trimHasWriteQuorums, message.Logs(0), "", []preconditionRow{
 		{"both members run", given.SealedOn(1, 5), nil, sim.Yes},
 		{"one down", down, nil, sim.No},
 		{"one down, started", down, afterStep(actions.StartNodes, 5), sim.Yes},
 		{"one cannot return", given.All(given.SealedOn(1, 5), given.Removed(5)), nil, sim.Yes},
+		{"members in two zones", acrossZones, nil, sim.Yes},
+		{"members in one zone", given.All(acrossZones, given.Location("eu.a", 5)), nil, sim.No},
+		{"the member in the other zone cannot return", given.All(acrossZones, given.Removed(5)), nil, sim.Yes},
+		{"members in one zone, one disabled",
+			given.All(acrossZones, given.Location("eu.a", 5), given.Storage(cluster.StorageDisabled, 5)), nil, sim.No},
 	})
 }
 

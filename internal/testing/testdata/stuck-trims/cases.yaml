@@ -180,3 +180,12 @@
   json:
     'captures.0.plan.#(stage=="later")#|#(action=="trim-logs").args.logs': [0, 1, 2, 3]
     'captures.0.plan.#(stage=="later")#|@reverse.0.action': compact-storage
+
+# An export of Restate 1.8.1. N3 was restarted in the zone of N1 and N2, so 0_0 and 1_0 have no write
+# quorum for {zone: 2}. The trim failed four times out of four.
+- run: check members-moved-into-one-zone.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="log-trim-blocked").severity': warning
+    'captures.0.plan.#(action=="trim-logs")': null
+  says: [back in enough zones]
