@@ -111,6 +111,9 @@ type Repair struct {
 	// membership in nodesets is at fault: if such a node is running, its process is not suspected of
 	// causing an outage.
 	Members []cluster.NodeID
+	// Voters are running nodes that are assumed to vote in the metadata store again. Nothing else
+	// about them changes.
+	Voters []cluster.NodeID
 	// Undrained are registered nodes that are assumed to have the storage state read-write and the
 	// worker state active again. The repair does not start them if they are down.
 	Undrained []cluster.NodeID

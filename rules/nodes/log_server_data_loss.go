@@ -32,6 +32,7 @@ var LogServerDataLoss = &lint.Rule{
 	Explains: []lint.Explanation{
 		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.MemberIsMissing,
 	},
+	SimulateRepair: explains.RestoreMember,
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{
 			health.NodesLostData: reportStoppedByDataLoss,

@@ -63,6 +63,16 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 		Urgency:   lint.Urgency{Topic: lint.TopicFault, Priority: 10},
 		Explains:  []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
 		WithModel: diagnosis.Checks{OnFault: onFault, Run: requireEvidence},
+
+		SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
+			switch id := finding.Subject.Node; {
+			case id == nil:
+			case health.Kind(finding.Fault.Kind) == health.FaultMetadataStandby: // its other roles work
+				repair.Voters = append(repair.Voters, *id)
+			default:
+				repair.Nodes = append(repair.Nodes, *id)
+			}
+		},
 	}
 }
 

@@ -31,6 +31,7 @@ var RoleStateMismatch = &lint.Rule{
 		explains.NodeLossCausesOutage.ByMembers(), explains.MemberIsMissing.ByMembers(),
 		lint.Explain(lint.SameNode, DrainIncomplete.ID).ByMembers(),
 	},
+	SimulateRepair: explains.RestoreMember,
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.FaultNoLogServerRole: reportRunningWithoutRole},
 		Run:     checkRoleStateMismatch,

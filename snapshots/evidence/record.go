@@ -268,6 +268,18 @@ func (rec *CaptureRecord) recordAbsentRows(request *Request, warnings []Observat
 	}
 }
 
+// discardRefutedShutdowns replaces the reason ShutDown in rec.nodeFailures for each node that
+// responded during the capture, if only that it is not ready. Peers report the shutdown of a node's
+// previous process until the new process has joined.
+func (rec *CaptureRecord) discardRefutedShutdowns(observations []Observation) {
+	for _, o := range observations {
+		responded := o.Reason == NotReady || o.State == Alive && o.Observer == o.Target.ID
+		if responded && rec.nodeFailures[o.Target.ID] == ShutDown {
+			rec.nodeFailures[o.Target.ID] = UnknownReason
+		}
+	}
+}
+
 // describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
 func (rec *CaptureRecord) describePartialResult(request *Request) string {
 	var nodes []string

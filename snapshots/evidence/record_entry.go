@@ -201,6 +201,7 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 		record.outputs = outputs
 	}
 	record.discardUndeliveredStoreRequests(observations)
+	record.discardRefutedShutdowns(observations)
 	record.discardDownloadsOfFailedListing()
 	record.storeSlow = record.storeSlow || hasSlowRequest(storeRequestTimes)
 	return record, observations

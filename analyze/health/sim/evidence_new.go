@@ -84,7 +84,7 @@ func (e *ClusterEvidence) inferLogsAndPartitions() {
 	for log := range effective.Logs.All() {
 		state := e.newLogState(log)
 		e.logs.Set(log.ID, state)
-		if e.showsSequencerInBackoff(state) {
+		if e.showsSequencerInBackoff(state, e.mayHoldUnreportedRecords) {
 			e.sequencerInBackoff[log.ID] = true
 		}
 	}
@@ -103,6 +103,7 @@ func (e *ClusterEvidence) inferLogsAndPartitions() {
 	}
 	e.applyProgress()
 	e.doubtSealedSegments()
+	e.doubtPendingAppends()
 }
 
 // A voterSet lists the voters: the nodes that count toward the quorum of the metadata store.
@@ -156,12 +157,13 @@ func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
 }
 
 // showsSequencerInBackoff reports whether the rows of the log servers show that the sequencer of
-// log waits to retry an append. Log servers that could not be queried may have the record.
-func (e *ClusterEvidence) showsSequencerInBackoff(log *logState) bool {
+// log waits to retry an append. The log servers for which assumeStored is true count as having the
+// record, whatever their rows show.
+func (e *ClusterEvidence) showsSequencerInBackoff(log *logState, assumeStored func(cluster.NodeID) bool) bool {
 	sequencer := e.Node(log.tail().Sequencer.ID)
 	sequencerIsNoLogServer := sequencer != nil && sequencer.LacksRole(cluster.RoleLogServer)
 	mayBeCommitted := func(hasRecord func(cluster.NodeID) bool) bool {
-		mayHaveRecord := func(m cluster.Member) bool { return hasRecord(m.Node) || e.mayHoldUnreportedRecords(m.Node) }
+		mayHaveRecord := func(m cluster.Member) bool { return hasRecord(m.Node) || assumeStored(m.Node) }
 		quorum := e.quorumOf(log.Tail().Placement)
 		return quorum == nil || quorum.WriteQuorum(mayHaveRecord)
 	}

@@ -102,12 +102,14 @@ func (e *ClusterEvidence) isNewProcessDeadInOwnView(node *Node) bool {
 // considers itself alive.
 //
 // Replaced nodes are skipped. If a peer cannot connect to a node, the node's address may lead to
-// another server. Such a node is therefore marked only if there is a second sign of its start, and
-// the start explains the failed connections.
+// another server. Such a node is therefore marked only if the start explains the failed connections,
+// and there is a second sign of its start, or the node served reads.
 func (e *ClusterEvidence) markJustStartedNodes() {
+	servedReads := e.nodesThatServedReads()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		startExplainsFailures := e.isNewProcessDeadInOwnView(node) && !e.hasFailedLinkTo(i)
+		showsStart := e.isNewProcessDeadInOwnView(node) || servedReads[node.ID]
+		startExplainsFailures := showsStart && !e.hasFailedLinkTo(i)
 		isOwnView := startExplainsFailures || !e.isUnreachedByPeer(i)
 		if e.isDeadInOwnView(node.ID) && isOwnView && !node.replaced {
 			node.ConsidersItselfDead = true

@@ -57,6 +57,11 @@ var (
 		Doubt: "The last segment of the log is sealed, and none follows it. " +
 			"No log server that responded has its last records, so Restate may be unable to open the next.",
 	}
+	ruleAppendUnconfirmed = &ModelRule{
+		Name: "append-unconfirmed", MeasuredOn: on181,
+		Source: "A partition did not respond while its last record was on one log server, and no peer reached another.",
+		Doubt:  "The last record of the log has too few copies, unless a log server that did not respond has it.",
+	}
 	ruleStallMayEnd = &ModelRule{
 		Name: "stall-may-end", MayImprove: true,
 		Source: "The cause of an observed outage may be on the leader, and end with its process.",
@@ -334,6 +339,22 @@ func (e *ClusterEvidence) doubtSealedSegments() {
 	}
 }
 
+// doubtPendingAppends marks the availability of a partition as unknown if its sequencer waits to
+// retry an append, unless a log server that could not be queried has stored the record.
+func (e *ClusterEvidence) doubtPendingAppends() {
+	if len(e.reported.loglets) == 0 {
+		return
+	}
+	noNode := func(cluster.NodeID) bool { return false }
+	for _, partition := range e.EffectivePartitions {
+		state := e.PartitionState(partition.ID)
+		isDecided := state.observed.rule != nil || state.recentlyApplied || e.sequencerInBackoff[partition.Log]
+		if !isDecided && e.showsSequencerInBackoff(e.logState(partition.Log), noNode) {
+			state.observed = verdict{ruleAppendUnconfirmed, Unknown}
+		}
+	}
+}
+
 // lacksLastCommittedRecord reports whether no log server that responded holds the last record of
 // segment that is known to be committed, or that a replica of partition id has applied.
 func (e *ClusterEvidence) lacksLastCommittedRecord(id cluster.PartitionID, segment *snapshots.Segment) bool {
@@ -443,11 +464,11 @@ func (e *ClusterEvidence) findUnreachedNodes() map[cluster.NodeID]bool {
 // forbids the conclusion that log is writable. It returns the rule for that observation, or nil if
 // there is none.
 func (e *ClusterEvidence) doubtAboutLog(log *logState) *ModelRule {
-	if e.Capture.Progress == nil && len(log.sealedOn) == 0 {
+	if e.Capture.Progress == nil && len(e.reported.loglets) == 0 {
 		return nil
 	}
 	switch rule := e.PartitionState(log.partitionID).observed.rule; rule {
-	case ruleLeaderStalls, ruleSequencerUnreached, ruleSealOutlastsFault, ruleNoSegmentFollows:
+	case ruleLeaderStalls, ruleSequencerUnreached, ruleSealOutlastsFault, ruleNoSegmentFollows, ruleAppendUnconfirmed:
 		return rule
 	}
 	return nil

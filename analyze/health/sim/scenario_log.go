@@ -204,7 +204,7 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	_, from := s.sequencerIn(c, log)
 	switch {
 	case s.containsAny(c, log.sealedOn): // the sequencer gives up once a log server has sealed
-		return s.canReplaceSegment(c, anyNode, log)
+		return min(s.canReplaceSegment(c, anyNode, log), s.linksAllowSeal(c, from, log))
 	case s.hasWriteQuorumIn(c, from, quorum):
 		return min(s.staysWritable(c, log, quorum), s.pendingSegmentWritable(c, log))
 	case quorum.needsNewNodeset:
@@ -220,6 +220,23 @@ func (s *Scenario) canReplaceSegment(c *component, from int, log *logState) Tris
 		return min(s.decide(ruleTailRepair, findTail), s.canExtend(c, log))
 	}
 	return No
+}
+
+// linksAllowSeal returns Unknown if broken links keep the leader of the log's partition, or the node
+// at the index sequencer, from sealing the open segment of log. It is not known which node will try.
+// Otherwise it returns Yes. Measured with Restate 1.8.1: a log with two copies of each record stayed
+// sealed behind such a link, while one with a single copy went on.
+func (s *Scenario) linksAllowSeal(c *component, sequencer int, log *logState) Tristate {
+	if s.reachable == nil || log.tail().Placement.Replication.Copies() == 1 {
+		return Yes
+	}
+	leader := s.evidence.nodeIndex(s.evidence.PartitionState(log.partitionID).Leader)
+	for _, from := range []int{leader, sequencer} {
+		if seal, _ := s.closesIn(c, from, log); c.contains(from) && seal == No {
+			return s.decide(ruleSealOutlastsFault, Unknown)
+		}
+	}
+	return Yes
 }
 
 // canExtend reports whether component c can give log a new segment and write to it.

@@ -29,6 +29,12 @@ func (s *Scenario) afterRepair(requested *lint.Repair) *Scenario {
 	if len(repair.Nodes) > 0 {
 		next.restoreNodes(repair.Nodes)
 	}
+	if len(repair.Voters) > 0 {
+		next.voting = slices.Clone(next.voting)
+		for i := range evidence.NodeStates {
+			next.voting[i] = next.voting[i] || slices.Contains(repair.Voters, evidence.NodeStates[i].ID)
+		}
+	}
 	if len(repair.Undrained) > 0 {
 		evidence.undrain(repair.Undrained)
 	}

@@ -33,6 +33,7 @@ func TestAfterRepair_Decisions(t *testing.T) {
 		{"dead node is in the open segment", given.Down(3), returns(3), true},
 		{"dead node is needed for the metadata quorum", given.All(given.OpenSegment(cluster.Replication{Node: 2}, 1, 2),
 			given.Down(3, 4, 5)), returns(5), true},
+		{"leader is on standby in the metadata store", nil, &lint.Repair{Voters: []cluster.NodeID{1}}, false},
 		{"running node is faulty", nil, returns(5), true},
 	} {
 		t.Run(row.name, func(t *testing.T) {

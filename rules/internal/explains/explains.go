@@ -29,3 +29,11 @@ var (
 	// SplitsMetadataViews is declared by the rules about a document that nodes may fail to load.
 	SplitsMetadataViews = lint.Explain(lint.SameDocument, lint.RuleMetadataViewsDiffer)
 )
+
+// RestoreMember is the lint.Rule.SimulateRepair of the rules that fault a node only as a nodeset
+// member. Such a node is not blamed for the outage of a partition that does not need it.
+func RestoreMember(finding *lint.Finding, repair *lint.Repair) {
+	if id := finding.Subject.Node; id != nil {
+		repair.Members = append(repair.Members, *id)
+	}
+}

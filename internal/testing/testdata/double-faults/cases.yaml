@@ -201,3 +201,9 @@
 - run: whatif --all --without N1 dead-node-and-network-partition.tar.gz
   exit: [1]
   never: [add a new node]
+
+# Restate 1.8.1. Log 0 is sealed, and its only live members, N3 and N6, cannot reach each other.
+# Partition 0 did not respond.
+- run: check sealed-log-across-cut-link.tar.gz
+  exit: [3]
+  json: {captures.0.health.partitions.unknown: [0]}

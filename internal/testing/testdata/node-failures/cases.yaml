@@ -164,3 +164,12 @@
 - run: check overloaded-nodes-on-one-clock.tar.gz
   exit: [1]
   says: [clock skew or overload, look for an overload of N3 and N4]
+
+# Restate 1.8.1. No peer reaches N3, and a record of log 0 is on N1 only. Partition 0 did not respond.
+- run: check append-waits-beside-unreachable-node.tar.gz
+  exit: [1]
+  json: {captures.0.health.partitions.unknown: [0], captures.0.health.logs.unknown: [0]}
+# The same cluster 45 s later. All partitions responded.
+- run: check unreachable-node-while-all-serve.tar.gz
+  exit: [3]
+  json: {captures.0.health.service: degraded}

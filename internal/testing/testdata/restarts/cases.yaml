@@ -26,6 +26,12 @@
   exit: [1]
   says: ['Reconfigure logs 2-3 to resume writes']
   never: ['(?i)network']
+# In the same capture, N4 is marked as data-loss and N1 is on standby. Neither is in an open nodeset.
+- run: check log-server-just-back/capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.problems.1.id: partition-not-working@partitions
+    'captures.0.findings.#(rule=="node-metadata-standby").severity': warning
 
 # The repository has snapshots, but after a restart no leader reports one.
 - run: whatif --without N1 snapshots-unreported/capture.tar.gz

@@ -114,3 +114,14 @@
 - run: timeline size-limit/single.log.gz
   exit: [0]
   says: ['Partitions 2-6 have been unavailable since 03:11:49', 'too large for the message size limit']
+
+# N1 started a second ago, and N3 still throttles its connections to it. The network was fine.
+- run: check start-with-throttled-connection.tar.gz
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="node-unreachable")': null}
+  says: [N1 is still starting]
+
+# Restate 1.8.1. N2 and N3 respond that they are not ready. N1 knows only their previous processes.
+- run: check two-nodes-not-ready.tar.gz
+  exit: [1]
+  says: [N2 and N3 are still starting, 'No response from N2 and N3, so']
