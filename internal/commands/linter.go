@@ -93,11 +93,10 @@ func (inv *invocation) recordConfigErrors(err error) {
 	}
 }
 
-// checkScopes returns a usage error for each suppression that applies to several clusters, and
-// records these errors for the report. otherClusters is as for config.Resolver.CheckScopes.
-func (l *commandLinter) checkScopes(otherClusters func() []string) error {
-	err := l.Configs.CheckScopes(otherClusters)
-	l.inv.recordConfigErrors(err)
+// asConfigErrors records each error in err, which may be nil, for the report, and returns them as
+// usage errors.
+func (inv *invocation) asConfigErrors(err error) error {
+	inv.recordConfigErrors(err)
 	return usageErrors("", err)
 }
 
