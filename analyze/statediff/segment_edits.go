@@ -64,17 +64,23 @@ func (changes factChanges) addSegmentEdits(before, after *snapshots.Log) {
 }
 
 // hasEditedReplication reports whether the replication differs between two versions of a replicated
-// segment. A golden file does not record it. If the base LSNs differ, another segment has taken the
-// index, which FindRewind reports.
+// segment. It returns false if either is unknown, as in a golden file before version 9.
 func hasEditedReplication(was, now *snapshots.Segment) bool {
 	a, b := was.Placement.Replication, now.Placement.Replication
-	return a != b && a.Copies() > 0 && b.Copies() > 0 && was.BaseLSN == now.BaseLSN
+	return a != b && a.Copies() > 0 && b.Copies() > 0 && hasSameStart(was, now)
 }
 
 // hasEditedSequencer is like hasEditedReplication, for the sequencer and its generation.
 func hasEditedSequencer(was, now *snapshots.Segment) bool {
 	a, b := was.Sequencer, now.Sequencer
-	return a != b && a.ID != 0 && b.ID != 0 && was.BaseLSN == now.BaseLSN
+	return a != b && a.ID != 0 && b.ID != 0 && hasSameStart(was, now)
+}
+
+// hasSameStart reports whether two segments with the same index begin at the same LSN. If they do
+// not, another segment has taken the index, which FindRewind reports. It returns true if the earlier
+// base LSN is unknown, because a golden file records only those of the newest segments.
+func hasSameStart(was, now *snapshots.Segment) bool {
+	return was.BaseLSN == 0 || was.BaseLSN == now.BaseLSN
 }
 
 // isSortedCopy reports whether the list recorded equals nodeset in sorted order, which is how a

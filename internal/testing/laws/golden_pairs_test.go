@@ -29,7 +29,7 @@ type realExport struct {
 	file, oldFile *golden.Golden
 }
 
-var linesOfVersion8 = regexp.MustCompile(`(?m)^  "(base_lsns|nodes_modified_at)".*\n`)
+var linesSinceVersion8 = regexp.MustCompile(`(?m)^  "(base_lsns|nodes_modified_at|replications|sequencers)".*\n`)
 
 // realExports returns the distinct exports that can be checked, including those in full captures.
 func realExports(t *testing.T) (exports []realExport) {
@@ -69,7 +69,7 @@ func realExports(t *testing.T) (exports []realExport) {
 			file := report.Encode()
 			exports = append(exports, realExport{
 				capture.Name, result, statediff.StateOf(result), report,
-				decode(file), decode(linesOfVersion8.ReplaceAll(file, nil)),
+				decode(file), decode(linesSinceVersion8.ReplaceAll(file, nil)),
 			})
 		}
 	}
@@ -129,7 +129,7 @@ var routineFacts = map[string]string{
 
 // For any two exports of one cluster, in either order, "diff --only new" fails if its report has a
 // restore, an edit, or a new error or warning. It passes if the report has only seals, trims and
-// restarts. "golden check --only new" agrees, unless a replication or a sequencer was edited.
+// restarts. "golden check --only new" agrees.
 func TestDiffOnlyNew_FailsOnHarmAndPassesRoutine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
@@ -156,7 +156,7 @@ func TestDiffOnlyNew_FailsOnHarmAndPassesRoutine(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if want := fails(d) || diff.EditsSegments() && !diff.MembersChanged(); got != want {
+				if want := fails(d); got != want {
 					t.Errorf("%s: fails: %t, want %t as with a golden file", pair, got, want)
 				}
 			}
