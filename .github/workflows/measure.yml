@@ -16,11 +16,11 @@ jobs:
       matrix:
         step: [properties, fuzzing, benchmarks, tables, upgrades, faults, absences, guide, repository, capture, scenarios]
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: sudo apt-get update && sudo apt-get install --yes busybox iproute2 nftables
@@ -31,7 +31,7 @@ jobs:
         if: failure()
         run: sudo git ls-files -z --others --exclude-standard | sudo tar --null --files-from=- -cf "$RUNNER_TEMP/evidence/counterexamples.tar"
       - if: always()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: evidence-${{ matrix.step }}
           path: ${{ runner.temp }}/evidence

@@ -11,8 +11,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
           cache-dependency-path: | # the script pins the linters
@@ -22,7 +22,7 @@ jobs:
       - run: REQUIRE_TOOLS=1 EVIDENCE="$RUNNER_TEMP/evidence" .ci/nightly
       - name: Keep the captures and server logs of scenarios that failed or were not run
         if: always()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: evidence
           path: ${{ runner.temp }}/evidence
