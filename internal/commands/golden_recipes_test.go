@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -34,14 +35,17 @@ func (r ciRepository) replaceExport(export, script string) {
 	r.expectExit(script, 0)
 }
 
-func (r ciRepository) expectExit(script string, want int) {
+// expectExit runs script, and returns its output.
+func (r ciRepository) expectExit(script string, want int) string {
 	r.t.Helper()
 	shell := exec.CommandContext(r.t.Context(), testpath.RequireTool(r.t, "sh"), "-c", script)
 	shell.Dir = r.dir
 	shell.Env = append(os.Environ(), "CI=", "TMPDIR="+r.t.TempDir(), "GIT_CONFIG_GLOBAL="+os.DevNull)
-	if output, err := shell.CombinedOutput(); shell.ProcessState.ExitCode() != want {
+	output, err := shell.CombinedOutput()
+	if shell.ProcessState.ExitCode() != want {
 		r.t.Fatalf("%s\nended with %v, want the exit code %d:\n%s", script, err, want, output)
 	}
+	return string(output)
 }
 
 // ciRecipe returns the first shell block below a heading of the CI guide.
@@ -124,8 +128,9 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 			repository.replaceExport(test.before, commit)
 			repository.replaceExport(test.after, commit)
 			repository.expectExit("echo > notes && "+commit, 0) // a later commit of the same push
-			// A scheduled run has no base on GitHub, and one of zeros on GitLab.
-			for _, base := range []string{"HEAD~2", "", strings.Repeat("0", 40)} {
+			// A scheduled run has no base on GitHub, and one of zeros on GitLab. After a force push, the
+			// base may no longer exist.
+			for _, base := range []string{"HEAD~2", "", strings.Repeat("0", 40), strings.Repeat("1", 40)} {
 				repository.expectExit("BASE="+base+"\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
 			}
 		})
@@ -153,6 +158,28 @@ func TestCIGuide_DiffGatePassesFirstExportAndSuppressedError(t *testing.T) {
 					capture+`}]}" > .restate-lint.yaml && `+commit+"\nBASE="+recipe, wantExit)
 			}
 		})
+	}
+}
+
+// Of four pushed exports, all but the last are harmful. The push has replaced the base, which
+// only the remote repository still has.
+func TestCIGuide_DiffGateNamesEachFailedCommitOfForcePush(t *testing.T) {
+	testpath.RequireTool(t, "git")
+	removal := testpath.Module("snapshots/examples/removed-node")
+	repository := ciRepository{t, t.TempDir()}
+	repository.replaceExport(filepath.Join(removal, "before"), commit)
+	base := repository.expectExit("echo > notes && "+commit+" && git rev-parse HEAD && git reset -q --hard HEAD~", 0)
+	var want []string
+	for i, export := range []string{"after", "before", "after", "after"} {
+		repository.replaceExport(filepath.Join(removal, export), "echo "+strings.Repeat("x", i)+" > captures/prod/notes.md && "+commit)
+		if i < 3 { // going back is a restore
+			want = append(want, "commit "+strings.TrimSpace(repository.expectExit("git rev-parse HEAD", 0))+" failed")
+		}
+	}
+	output := repository.expectExit(`git clone -q "file://$PWD" "$TMPDIR/clone" && cd "$TMPDIR/clone" || exit 9`+
+		"\nBASE="+base+ciRecipe(t, "Comparing consecutive exports"), 1)
+	if got := regexp.MustCompile(`commit \w+ failed`).FindAllString(output, -1); !slices.Equal(got, want) {
+		t.Errorf("the recipe reports %q, want %q:\n%s", got, want, output)
 	}
 }
 
