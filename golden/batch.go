@@ -21,11 +21,15 @@ type Batch struct {
 	// that file. They save work because most exports of a long series equal their predecessor.
 	baseline *Golden
 	rebased  *Difference
+	// stored and added list the golden files for CompareWithPredecessor, which sets stored when it first
+	// needs it. unreadable is then the name of a stored file that cannot be read, or "".
+	stored, added clusterIndex
+	unreadable    string
 }
 
 // NewBatch returns an empty batch that writes to s.
 func (s Store) NewBatch() *Batch {
-	return &Batch{store: Store{Dir: s.Dir}.WithCachedBaselines(), files: make(map[string][]byte)}
+	return &Batch{store: Store{Dir: s.Dir}.WithCachedBaselines(), files: make(map[string][]byte), added: make(clusterIndex)}
 }
 
 // Rebase returns the difference between a capture and its golden file, as it would be if the files
@@ -63,6 +67,7 @@ func (b *Batch) Add(d *Difference) bool {
 	b.files[name] = d.Accept().Encode()
 	b.unwritten = append(b.unwritten, name)
 	b.store.addBaseline(name)
+	b.added.add(name, b.files[name], d.Current)
 	return true
 }
 

@@ -122,3 +122,11 @@ func (r *GoldenRun) Rebase(stored *golden.Difference) (*golden.Difference, error
 	}
 	return d, nil
 }
+
+// CompareWithPredecessor is golden.Batch.CompareWithPredecessor for r.Batch, and updates r.Obstacles.
+// Call it after Finish, because it reads files that must not count as a match of a redaction.
+func (r *GoldenRun) CompareWithPredecessor(current *golden.Golden) (since *golden.Difference, reasons []string) {
+	since, reasons = r.Batch.CompareWithPredecessor(current, r.Redactions, r.Search.DisplayPath)
+	r.NeedsConsent = r.NeedsConsent || len(reasons) > 0
+	return since, reasons
+}
