@@ -417,13 +417,16 @@ func (d *definition) downtime(model *model, nodes []cluster.NodeID) actions.Down
 // title of a step. No trait depends on the preconditions. testdata/golden/traits.txt lists the
 // traits of each action, so the diff of that file shows the consequences of editing an entry.
 
+// concernsCluster reports whether the step changes the running cluster, or depends on it.
+func (d *definition) concernsCluster() bool { return !d.isIndependent }
+
 // mayLeadToSeal reports whether the action may cause Restate to seal a log. That is assumed of
 // every change to the running cluster, because almost any change can move a leader, which then
 // seals its log. The exceptions are independent actions, those that only preserve, and those that
 // only create snapshots.
 func (d *definition) mayLeadToSeal() bool {
 	onlySnapshots := d.kind == actions.CreateMissingSnapshots || d.kind == actions.ReplaceSnapshots
-	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && !onlySnapshots
+	return !d.isPassive && !d.onlyPreserves && d.concernsCluster() && !onlySnapshots
 }
 
 // beginsSeal reports whether the step makes Restate seal logs that may be serving, so that it needs
@@ -442,7 +445,7 @@ func (d *definition) beginsSeal() bool {
 // other than to limit damage. It is also true of the passive steps of a removal, such as a wait.
 func (d *definition) needsIntactMetadata() bool {
 	isPartOfRemoval := phasePrepareRemoval <= d.phase && d.phase <= phaseRemove
-	return !d.onlyPreserves && !d.isIndependent && (!d.isPassive || isPartOfRemoval)
+	return !d.onlyPreserves && d.concernsCluster() && (!d.isPassive || isPartOfRemoval)
 }
 
 // isUrgent reports whether the action protects data or restores service, and needs no old disk to

@@ -136,7 +136,7 @@ func (d *definition) needsSetup(model *model, step *actions.Step) bool {
 	commands := step.Command.Append(step.Verification).String() + step.Preconditions.CommandLine() +
 		step.Round.Items.CommandLine()
 	capturesElsewhere := d.readsNewCapture && CaptureAddress(model.capture()) == "" && model.route().addresses[0] != anyHost
-	return !d.isIndependent && (capturesElsewhere || strings.Contains(commands, "restatectl ") ||
+	return d.concernsCluster() && (capturesElsewhere || strings.Contains(commands, "restatectl ") ||
 		slices.Contains(procedureCommands, step.Command.String()))
 }
 
