@@ -162,12 +162,12 @@ var accessActions = []definition{
 	// Recapture has the operator export or copy some input again.
 	{
 		kind: actions.Recapture, phase: phaseInvestigate,
-		isPassive: true, isIndependent: true, onlyPreserves: true,
+		isPassive: true, planned: independently, onlyPreserves: true,
 	},
 	// Inspect has the operator look something up, without changing anything.
 	{
 		kind: actions.Inspect, phase: phaseInvestigate,
-		isPassive: true, isIndependent: true, onlyPreserves: true,
+		isPassive: true, planned: independently, onlyPreserves: true,
 	},
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	{

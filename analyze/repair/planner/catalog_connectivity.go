@@ -139,7 +139,7 @@ var connectivityActions = []definition{
 		command: "restatectl metadata get --key bifrost_config",
 		warning: "Keep {nodes} running: stopping them can cause an outage.",
 
-		isExclusive: true,
+		planned: exclusively,
 	},
 	// AttachOwnDisks applies to the voters Args.Nodes, which run on empty data directories.
 	{
@@ -177,7 +177,7 @@ var connectivityActions = []definition{
 		warning:      "Do not delete or empty those directories: they may hold acknowledged writes.",
 		verification: "`restatectl status` shows all nodes. " + ifNotStarted,
 
-		isExclusive: true,
+		planned: exclusively,
 	},
 	// SetAdvertisedHost applies to Args.Nodes, which have guessed their advertised addresses, but do
 	// not listen there. They may be running although they count as down.
@@ -209,20 +209,20 @@ var connectivityActions = []definition{
 	// restart now.
 	{
 		kind: actions.EditConfiguration, phase: phaseFixConfiguration,
-		isPassive: true, isIndependent: true,
+		isPassive: true, planned: independently,
 	},
 	// ManageServices changes deployments, invocations or subscriptions.
-	{kind: actions.ManageServices, phase: phaseFixConfiguration, isIndependent: true},
+	{kind: actions.ManageServices, phase: phaseFixConfiguration, planned: independently},
 	// ChooseRelease has the operator pick the release for an upgrade or a rollback.
 	{
 		kind: actions.ChooseRelease, phase: phaseFixConfiguration,
-		isPassive: true, isIndependent: true,
+		isPassive: true, planned: independently,
 	},
 	// CheckVqueues has the operator find out, between the stop and the start of a node, whether its
 	// partitions have migrated to vqueues.
 	{
 		kind: actions.CheckVqueues, phase: phaseFixConfiguration,
-		isPassive: true, isIndependent: true,
+		isPassive: true, planned: independently,
 	},
 
 	// ConnectLogServers applies to Args.Nodes, whose sequencers may not reach their log servers.
@@ -379,8 +379,8 @@ var connectivityActions = []definition{
 		command:      killInvocationCommand + "{}",
 		verification: verifyAllHaveLeaders,
 
-		effect:     leavesOutcomeOpen,
-		vary:       varyKillInvocations,
-		isSingular: true,
+		effect:  leavesOutcomeOpen,
+		vary:    varyKillInvocations,
+		planned: onlyOnce,
 	},
 }

@@ -25,9 +25,9 @@ var drainActions = []definition{
 		do:           "Add a replacement node: {}.",
 		verification: verifyAdded,
 
-		requires:   requires(localSegmentsAreTrimmed),
-		effect:     effects(matchesLogServers, matchesWorkers),
-		isSingular: true,
+		requires: requires(localSegmentsAreTrimmed),
+		effect:   effects(matchesLogServers, matchesWorkers),
+		planned:  onlyOnce,
 	},
 	// AddLogServer applies when there are too few log servers for the log replication.
 	{
@@ -77,8 +77,8 @@ var drainActions = []definition{
 		vary: varyReplicateLogs,
 		requires: requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, localLogsAreInPlace,
 			logsAreComplete, newSegmentsAreWritable, newSegmentsCanBeSealed),
-		effect:     changesLogReplication,
-		isSingular: true,
+		effect:  changesLogReplication,
+		planned: onlyOnce,
 
 		replacesEverywhere: true,
 	},
@@ -97,10 +97,10 @@ var drainActions = []definition{
 		requires: requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, logsCanBeSealed, logServersSuffice,
 			logsAreComplete, newSegmentsAreWritable, newSegmentsCanBeSealed, workersSuffice, partitionsCanBeRebuilt,
 			newReplicasKeepWrites),
-		effect:     raisesReplication,
-		then:       moveRemainingLogs,
-		isSingular: true,
-		omission:   omittedWithRepair,
+		effect:   raisesReplication,
+		then:     moveRemainingLogs,
+		planned:  onlyOnce,
+		omission: omittedWithRepair,
 
 		replacesEverywhere: true,
 	},
@@ -265,7 +265,7 @@ var drainActions = []definition{
 		requires: slices.Concat(sealPreconditions, requires(drainCanFollow)),
 		effect:   movesLogs,
 		isDone:   areLogsMoved,
-		isPerLog: true,
+		planned:  perLog,
 		omission: omittedAsRepair,
 		summary:  "give {log names} a new segment",
 	},

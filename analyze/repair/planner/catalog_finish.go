@@ -151,7 +151,7 @@ var finishActions = []definition{
 	},
 	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
 	{
-		kind: actions.ReplaceLostNode, phase: phaseRemove, isFallback: true, starts: newServers,
+		kind: actions.ReplaceLostNode, phase: phaseRemove, planned: asFallback, starts: replacements,
 		do: "Only if {any} cannot start because its disk is lost or corrupt: add a new node, " +
 			"and get the steps to remove the old one.",
 		withoutNewNode:  ifDiskIsLostInstruction,

@@ -190,9 +190,9 @@ var nodeRepairActions = []definition{
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
 
-		requires:   requires(hasDrainCommands, metadataIsWritable),
-		effect:     restoresNodes,
-		isSingular: true,
+		requires: requires(hasDrainCommands, metadataIsWritable),
+		effect:   restoresNodes,
+		planned:  onlyOnce,
 	},
 	// RestartWithChange restarts Args.Nodes one at a time, with another configuration or release.
 	// An empty list means any node.
@@ -219,7 +219,7 @@ var nodeRepairActions = []definition{
 
 	// CopyDataDirs applies when the nodes that are down may fail to start.
 	{
-		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss, isPassive: true, isFallback: true,
+		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss, isPassive: true, planned: asFallback,
 		do: "If the nodes do not start, run `restate-lint check` on copies of all data directories. " +
 			"If most disks are lost, no repair is known.",
 	},

@@ -29,9 +29,9 @@ var serviceActions = []definition{
 		vary: varyLowerLogReplication,
 		requires: requires(clusterIsIntended, metadataIsWritable, segmentsHaveRoom, storeIsRepaired,
 			logsAreComplete, newSegmentsAreWritable, newSegmentsCanBeSealed),
-		effect:     changesLogReplication,
-		isDone:     areLogServersMatched,
-		isSingular: true,
+		effect:  changesLogReplication,
+		isDone:  areLogServersMatched,
+		planned: onlyOnce,
 
 		replacesEverywhere: true,
 	},
@@ -43,11 +43,11 @@ var serviceActions = []definition{
 		warning: "Each partition then has fewer replicas. To keep the replication, add workers instead.",
 		risk:    actions.RiskRedundancy,
 
-		vary:       varyLowerReplication,
-		requires:   requires(clusterIsIntended, metadataIsWritable, storeIsRepaired, newReplicasKeepWrites, possibleReplicasCanRead),
-		effect:     matchesWorkers,
-		isDone:     areWorkersMatched,
-		isSingular: true,
+		vary:     varyLowerReplication,
+		requires: requires(clusterIsIntended, metadataIsWritable, storeIsRepaired, newReplicasKeepWrites, possibleReplicasCanRead),
+		effect:   matchesWorkers,
+		isDone:   areWorkersMatched,
+		planned:  onlyOnce,
 	},
 	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
 	{
@@ -191,7 +191,7 @@ var serviceActions = []definition{
 	// without Args.Nodes. Measured with Restate 1.8.1: after either, all partitions survived a kill of
 	// all workers.
 	{
-		kind: actions.SnapshotReplicas, phase: phaseSaveReplicas, onlyPreserves: true, isFallback: true,
+		kind: actions.SnapshotReplicas, phase: phaseSaveReplicas, onlyPreserves: true, planned: asFallback,
 		isMaintenance: true,
 		do:            "Create {a snapshot|snapshots} of {partition} now.",
 		reason:        onlyInMemoryReason,
@@ -205,7 +205,7 @@ var serviceActions = []definition{
 		isDone:   areReplicasSaved,
 	},
 	{
-		kind: actions.FlushReplicas, phase: phaseSaveReplicas, onlyPreserves: true, isFallback: true,
+		kind: actions.FlushReplicas, phase: phaseSaveReplicas, onlyPreserves: true, planned: asFallback,
 		isMaintenance: true,
 		do:            "Flush the partition stores to disk now.",
 		reason:        onlyInMemoryReason,

@@ -112,7 +112,7 @@ var nodeStartActions = []definition{
 		effect: restoresNodes,
 	},
 	{
-		kind: actions.SetAsideCorruptData, phase: phaseStartNodes, starts: newServers,
+		kind: actions.SetAsideCorruptData, phase: phaseStartNodes, starts: replacements,
 		do: "Keep {nodes} stopped, copy the data {directory|directories}, and replace the {node|nodes}: " +
 			"{its|their} files are damaged.",
 		withoutNewNode: "Keep {nodes} stopped, and copy the data {directory|directories}: {its|their} files are " +
@@ -134,7 +134,7 @@ var nodeStartActions = []definition{
 	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
 	// metadata server that is down.
 	{
-		kind: actions.AddMetadataAddresses, phase: phaseStartNodes, isFallback: true, starts: asTheyAre,
+		kind: actions.AddMetadataAddresses, phase: phaseStartNodes, planned: asFallback, starts: asTheyAre,
 		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, " +
 			"and restart {other nodes}.",

@@ -60,11 +60,11 @@ var storeActions = []definition{
 		do:         "Stop {nodes}, and " + keepStoppedInstruction + askAboutForeignRecords,
 		restartBan: foreignDataBan,
 
-		vary:        varyStopForeignNodes,
-		requires:    requires(livenessIsKnown, foreignNodesMayStop),
-		effect:      leavesOutcomeOpen,
-		takesDown:   stopsNodesTogether,
-		isExclusive: true,
+		vary:      varyStopForeignNodes,
+		requires:  requires(livenessIsKnown, foreignNodesMayStop),
+		effect:    leavesOutcomeOpen,
+		takesDown: stopsNodesTogether,
+		planned:   exclusively,
 
 		forbidsRestart:      ofUnresponsiveToo,
 		leavesRestartBan:    true,

@@ -17,6 +17,24 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
+func TestCatalog_ReplacementsHaveTextWithoutNewNode(t *testing.T) {
+	for _, entry := range catalog {
+		if got, want := entry.withoutNewNode != "", entry.starts == replacements; got != want {
+			t.Errorf("action %s has a text for withoutNewNode: %t, want %t", entry.kind, got, want)
+		}
+	}
+}
+
+func TestKeyOf_SeparatesNodesWithTakenIDs(t *testing.T) {
+	member, newcomer := actions.AddLogServerRole.For(message.Nodes(1)), actions.AddLogServerRole.For(message.Nodes(2))
+	if keyOf(&member) != keyOf(&newcomer) {
+		t.Error("two members do not share a step")
+	}
+	if newcomer.HasTakenIDs = true; keyOf(&member) == keyOf(&newcomer) {
+		t.Error("a member shares its step with a node that took an id")
+	}
+}
+
 func TestCatalog_DescribesItsCommands(t *testing.T) {
 	for _, a := range catalog {
 		has := func(part string) bool { return strings.Contains(string(a.command), part) }
@@ -97,7 +115,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 		actions.ListenAtRegisteredAddress}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|[Ss]top) `)
 	for _, a := range catalog {
-		if isGeneral(a.kind) || a.isFixed || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
+		if isGeneral(a.kind) || a.planned == inProcedure || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
 			continue
 		}
 		want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind)
@@ -143,7 +161,7 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 		`nodes remove|reconfigure|unfreeze|unpin|compact)`)
 	neverFailing := requires(livenessIsKnown, membersAreObserved, repositoryIsInUse, roundIsVerified, returnIsComplete)
 	for _, a := range catalog {
-		if a.isFixed { // a fixed procedure is checked as a whole
+		if a.planned == inProcedure { // a fixed procedure is checked as a whole
 			continue
 		}
 		changesCluster := a.takesDown != 0 || changes.MatchString(string(a.command))
@@ -260,7 +278,7 @@ func TestCatalog_DeclaresSealsOrIsExempt(t *testing.T) {
 func TestPlan_BeginsSealOnlyAfterCheckedStart(t *testing.T) {
 	status := modelOf(t, needsFourthMember, nil).status
 	for _, entry := range catalog {
-		if !entry.beginsSeal() || entry.isFixed && entry.procedure == nil { // the first step guards a procedure
+		if !entry.beginsSeal() || entry.planned == inProcedure && entry.procedure == nil { // the first step guards a procedure
 			continue
 		}
 		t.Run(string(entry.kind), func(t *testing.T) {

@@ -55,7 +55,7 @@ var trimActions = []definition{
 			repositoryIsShared, repositoryIsInUse, roundIsVerified),
 		effect:   effects(createsSnapshots, trimsLogs),
 		isDone:   areLogsTrimmed,
-		isPerLog: true,
+		planned:  perLog,
 		vary:     varyTrim,
 		then:     ifTrimFails,
 		omission: omittedAsRepair,
@@ -63,7 +63,8 @@ var trimActions = []definition{
 	// SnapshotForStandIn and the next six actions replace the absent Args.Nodes for one trim: see
 	// standInProcedure.
 	{
-		kind: actions.SnapshotForStandIn, phase: phaseTrim, isFixed: true, isMaintenance: true, changesPlacement: true,
+		kind: actions.SnapshotForStandIn, phase: phaseTrim, planned: inProcedure, isMaintenance: true,
+		changesPlacement: true,
 		ownChecks: []checkTemplate{{
 			text:    "Check that all partitions serve.",
 			command: "restatectl partitions list",
@@ -82,7 +83,7 @@ var trimActions = []definition{
 		procedure: standInProcedure,
 	},
 	{
-		kind: actions.StartStandIn, phase: phaseTrim, isFixed: true, starts: newServers, isMaintenance: true,
+		kind: actions.StartStandIn, phase: phaseTrim, planned: inProcedure, starts: newServers, isMaintenance: true,
 		do: "Start a stand-in for {|each of }{nodes}, with an empty disk, a new node-name, only the log-server role, " +
 			"the old location if any, and force-node-id = {}. " + returningIDInstruction,
 		// The report has other findings about an empty server, which the next steps resolve.
@@ -94,7 +95,7 @@ var trimActions = []definition{
 		hidesDamage: true,
 	},
 	{
-		kind: actions.TrimWithStandIn, phase: phaseTrim, isFixed: true, isMaintenance: true,
+		kind: actions.TrimWithStandIn, phase: phaseTrim, planned: inProcedure, isMaintenance: true,
 		do: "Trim the logs. After three attempts at most, go on with the next step: " +
 			"a trim that is stuck also reports success.",
 		command:     trimCommand,
@@ -103,12 +104,12 @@ var trimActions = []definition{
 			"before the stand-in started. " + awaitUpload,
 	},
 	{
-		kind: actions.DrainStandIn, phase: phaseTrim, isFixed: true, isMaintenance: true, changesPlacement: true,
+		kind: actions.DrainStandIn, phase: phaseTrim, planned: inProcedure, isMaintenance: true, changesPlacement: true,
 		do:      "Keep new log segments off the stand-{in|ins}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
 	},
 	{
-		kind: actions.MoveOffStandIn, phase: phaseTrim, isFixed: true, isMaintenance: true, changesPlacement: true,
+		kind: actions.MoveOffStandIn, phase: phaseTrim, planned: inProcedure, isMaintenance: true, changesPlacement: true,
 		ownChecks: []checkTemplate{{
 			text:    "Check that the stand-{in is|ins are} still up.",
 			command: statusCommand,
@@ -121,7 +122,7 @@ var trimActions = []definition{
 		verification: verifyReconfigured,
 	},
 	{
-		kind: actions.TrimAfterStandIn, phase: phaseTrim, isFixed: true, isMaintenance: true,
+		kind: actions.TrimAfterStandIn, phase: phaseTrim, planned: inProcedure, isMaintenance: true,
 		do: "Trim again, while clients send requests, until no segment names {any}. " +
 			"Stop after three attempts, plus one for each snapshot that a partition retains.",
 		command:      trimCommand,
@@ -129,7 +130,7 @@ var trimActions = []definition{
 		verification: verifySnapshotted,
 	},
 	{
-		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true, isMaintenance: true,
+		kind: actions.RemoveStandIn, phase: phaseTrim, planned: inProcedure, isMaintenance: true,
 		ownChecks: []checkTemplate{{
 			text:    "Check that no segment names {any}.",
 			command: listNodesetsCommand,

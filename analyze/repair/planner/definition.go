@@ -61,8 +61,7 @@ type definition struct {
 	// these names. warning is only for the dangers of the step itself. What the operator must avoid
 	// even without taking the step belongs in safeguards.go.
 	do, command, warning, verification message.Template
-	// withoutNewNode, if not empty, replaces do while a log cannot be sealed. It is for a step that
-	// advises a new node, but whose other advice must not be withheld.
+	// withoutNewNode replaces do in a step that starts replacements, while a log cannot be sealed.
 	withoutNewNode message.Template
 	// reason is the template for Step.Reason. It should fit on one line.
 	reason message.Template
@@ -162,29 +161,13 @@ type definition struct {
 	then func(*model, message.Args) actions.List
 	// procedure, if not nil, returns the rest of the fixed procedure that the action begins.
 	procedure func(*model, message.Args) actions.List
-	// isFixed is true for each step of a fixed procedure, a list of steps that the planner never
-	// reorders, merges or shortens. Only the first step of the procedure has preconditions.
-	isFixed bool
 
 	// How does it combine with other actions?
 
 	// isDone, if not nil, reports whether the effect already holds, so that no step is needed.
 	// Otherwise that is the case after a step of the same action that covers the arguments.
-	isDone func(*model, message.Args) bool
-	// isIndependent is true if the step can be taken at any time, because it neither changes the
-	// running cluster nor depends on it. It then stays with its finding, outside the numbered plan.
-	isIndependent bool
-	// isSingular is true if a plan has only the first action of this kind.
-	isSingular bool
-	// isExclusive is true if any step for another action would do harm, or apply to the wrong
-	// cluster.
-	isExclusive bool
-	// isPerLog is true if the action is worth doing for any part of Args.Logs, so that a precondition
-	// that fails for some logs leaves a step for the others.
-	isPerLog bool
-	// isFallback is true if the operator takes the step only in case a node does not start. A plan
-	// that ends early (see Plan.UpToNextCapture) still includes the step.
-	isFallback bool
+	isDone  func(*model, message.Args) bool
+	planned planning
 
 	// Can the plan end with it? See run_end.go.
 
@@ -196,6 +179,30 @@ type definition struct {
 	endsPlan bool
 }
 
+// A planning is the way in which an action takes its place among the other steps of a plan.
+type planning int
+
+const (
+	// byMerging lets actions share a step if they differ only in their nodes, logs and partitions.
+	byMerging planning = iota
+	// perLog is like byMerging, for an action that is worth doing for any part of Args.Logs. A
+	// precondition that fails for some logs leaves a step for the others.
+	perLog
+	// onlyOnce means that a plan has only the first action of this kind.
+	onlyOnce
+	// exclusively means that any step for another action would do harm, or apply to the wrong cluster.
+	exclusively
+	// independently is for a step that can be taken at any time, because it neither changes the
+	// running cluster nor depends on it. It stays with its finding, outside the numbered plan.
+	independently
+	// asFallback is for a step that the operator takes only in case a node does not start. A plan
+	// that ends early (see Plan.UpToNextCapture) still includes the step.
+	asFallback
+	// inProcedure is for each step of a fixed procedure, a list of steps that the planner never
+	// reorders, merges or shortens. Only the first step of the procedure has preconditions.
+	inProcedure
+)
+
 // A startKind describes which servers an action starts or adds to the cluster, and with what data.
 type startKind int
 
@@ -205,7 +212,12 @@ const (
 	asTheyAre             // servers whose disks are not in question
 	withoutData           // the nodes of the action, on empty disks: see addJoinChecks
 	newServers            // servers that are not registered yet, and so have no data either
+	// replacements are new servers for nodes whose disks are lost. Unlike for newServers, the step is
+	// not withheld while a new node could do harm: see withoutNewNode.
+	replacements
 )
+
+func (k startKind) isNew() bool { return k == newServers || k == replacements }
 
 // A downtimeKind identifies the running nodes that an action takes down, if any.
 type downtimeKind int
@@ -269,7 +281,7 @@ func (d definition) instantiate(model *model, action *actions.Action) actions.St
 	if d.vary != nil {
 		addition = d.vary(&d, model, &args)
 	}
-	if d.withoutNewNode != "" && !model.canSealNow() {
+	if d.starts == replacements && !model.canSealNow() {
 		d.do, d.starts = d.withoutNewNode, asTheyAre
 	}
 	if d.readsNewCapture && action.Command == nil {
@@ -357,7 +369,7 @@ func (d *definition) notices(model *model, action *actions.Action, args *message
 func (d *definition) addWarnings(model *model, step *actions.Step, nodes []cluster.NodeID) {
 	// The model counts earlier trims as successful. A fixed procedure applies only if they have
 	// failed, so it always needs the warning.
-	if d.hidesDamage && (d.isFixed || len(model.segmentsOn(nodes)) > 0) {
+	if d.hidesDamage && (d.planned == inProcedure || len(model.segmentsOn(nodes)) > 0) {
 		step.Warning = step.Warning.Append(message.New(
 			"Afterwards a report may look healthy, although copies are missing until the logs are trimmed."))
 	}
@@ -418,7 +430,7 @@ func (d *definition) downtime(model *model, nodes []cluster.NodeID) actions.Down
 // traits of each action, so the diff of that file shows the consequences of editing an entry.
 
 // concernsCluster reports whether the step changes the running cluster, or depends on it.
-func (d *definition) concernsCluster() bool { return !d.isIndependent }
+func (d *definition) concernsCluster() bool { return d.planned != independently }
 
 // mayLeadToSeal reports whether the action may cause Restate to seal a log. That is assumed of
 // every change to the running cluster, because almost any change can move a leader, which then
@@ -437,7 +449,7 @@ func (d *definition) mayLeadToSeal() bool {
 // either replication, an unpin, an unfreeze and the restart of a leader each stopped partitions. A
 // snapshot, a trim, a change of the metadata members and the removal of an unused node did not.
 func (d *definition) beginsSeal() bool {
-	return d.changesPlacement || d.addsNode() || d.takesDown == restartsNodes || d.takesDown == stopsWorkers
+	return d.changesPlacement || d.starts == newServers || d.takesDown == restartsNodes || d.takesDown == stopsWorkers
 }
 
 // needsIntactMetadata reports whether the action must be withheld while nodes_config or
@@ -480,7 +492,7 @@ func (d *definition) leavesNoTrace() bool {
 	// Every capture probes the nodes and their ingresses, so a step about a failed probe leaves
 	// the plan once the fault is repaired.
 	isShownByCapture := d.phase == phaseFixReachability || d.recaptures
-	return (d.isPassive || d.isIndependent || isAboutClients) && !isShownByCapture
+	return (d.isPassive || d.planned == independently || isAboutClients) && !isShownByCapture
 }
 
 // startsRegisteredNodes reports whether the action starts nodes on their own disks, or waits for

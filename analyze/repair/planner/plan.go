@@ -181,11 +181,11 @@ func withOneTrim(goals []remedies.Goal) []remedies.Goal {
 }
 
 // withExclusiveActions handles an action that must not be combined with other steps (see
-// definition.isExclusive). It looks for the first goal that contains such an action, ignoring the
+// exclusively). It looks for the first goal that contains such an action, ignoring the
 // stage Unnumbered. If there is one, it returns a list as long as goals, in which every goal has
 // the actions of that goal. Otherwise it returns goals unchanged.
 func withExclusiveActions(goals []remedies.Goal) []remedies.Goal {
-	isExclusive := func(action actions.Action) bool { return definitionOf(action.Kind).isExclusive }
+	isExclusive := func(action actions.Action) bool { return definitionOf(action.Kind).planned == exclusively }
 	i := slices.IndexFunc(goals, func(goal remedies.Goal) bool {
 		return goal.Stage != remedies.Unnumbered && slices.ContainsFunc(goal.Actions, isExclusive)
 	})
@@ -249,34 +249,37 @@ func AreIndependent(list actions.List) bool {
 }
 
 func isIndependent(action *actions.Action) bool {
-	return definitionOf(action.Kind).isIndependent && action.Risk == ""
+	return definitionOf(action.Kind).planned == independently && action.Risk == ""
 }
 
 // An actionKey is equal for actions that one step can cover: those that differ at most in their
 // nodes, logs and partitions. It is the only definition of "the same step".
 type actionKey struct {
-	kind actions.Kind
-	rest string
+	kind        actions.Kind
+	hasTakenIDs bool
+	rest        string
 }
 
 func keyOf(action *actions.Action) actionKey {
-	if definitionOf(action.Kind).isSingular {
+	if definitionOf(action.Kind).planned == onlyOnce {
 		return actionKey{kind: action.Kind}
 	}
+	key := actionKey{kind: action.Kind, hasTakenIDs: action.HasTakenIDs}
 	rest := action.Args
 	rest.Nodes, rest.Logs, rest.Partitions = nil, nil, nil
 	hasOnlyIDs := rest.IsZero() && rest.Text == "" && rest.Count == 0 && rest.Total == 0
 	if hasOnlyIDs && !action.IsWorded() { // the usual case needs no formatting
-		return actionKey{kind: action.Kind}
+		return key
 	}
-	return actionKey{action.Kind, fmt.Sprint(rest, action.Do.Key(), action.Command.Key(), action.Warning.Key())}
+	key.rest = fmt.Sprint(rest, action.Do.Key(), action.Command.Key(), action.Warning.Key())
+	return key
 }
 
 // mergeActions returns one action that covers all of same, which have equal keys. An empty list of
 // logs or partitions means all of them, and prevails.
 func mergeActions(same actions.List) actions.Action {
 	merged := same[0]
-	if len(same) == 1 || definitionOf(merged.Kind).isSingular {
+	if len(same) == 1 || definitionOf(merged.Kind).planned == onlyOnce {
 		return merged
 	}
 	merged.Args.Nodes, merged.Args.Logs, merged.Args.Partitions = nil, nil, nil
@@ -310,7 +313,7 @@ func covers(action *actions.Action, other *actions.Action) bool {
 	if action.Kind != other.Kind || keyOf(action) != keyOf(other) {
 		return false
 	}
-	if definitionOf(action.Kind).isSingular {
+	if definitionOf(action.Kind).planned == onlyOnce {
 		return true
 	}
 	return lists.IsSubset(other.Args.Nodes, action.Args.Nodes) &&

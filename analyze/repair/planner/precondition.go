@@ -62,7 +62,7 @@ func (d *definition) preconditions() []*precondition {
 	if d.returnGuard != nil {
 		all = slices.Concat(all, requires(d.returnGuard))
 	}
-	if d.starts == newServers || d.givesUpDisk || d.takesDown != noDowntime && !d.onlyPreserves {
+	if d.starts.isNew() || d.givesUpDisk || d.takesDown != noDowntime && !d.onlyPreserves {
 		all = slices.Concat(requires(replicasAreSaved), all)
 	}
 	if d.givesUpDisk {

@@ -41,10 +41,6 @@ var possibleReplicasCanRead = newReplicasCanRead.unless(func(model *model, args 
 	return model.capture().Partitions != nil || args.Replication.Copies() <= 1
 })
 
-// addsNode reports whether the step starts a node that the cluster does not have yet. The steps with a
-// text for withoutNewNode do not: they replace a lost disk.
-func (d *definition) addsNode() bool { return d.starts == newServers && d.withoutNewNode == "" }
-
 // newReplicaGuard returns the precondition that protects the new replicas which the action causes, or
 // nil if it causes none. A new node counts, because it has the worker role by default. The stand-in,
 // which a fixed procedure starts, lacks that role.
@@ -52,7 +48,7 @@ func (d *definition) newReplicaGuard() *precondition {
 	switch {
 	case d.createsReplicas:
 		return newReplicasCanRead
-	case d.addsNode() && !d.isFixed:
+	case d.starts == newServers && d.planned != inProcedure:
 		return newNodeCanRead
 	}
 	return nil

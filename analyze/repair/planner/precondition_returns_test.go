@@ -46,7 +46,7 @@ func TestCatalog_ProvesEveryReturnOfLogServer(t *testing.T) {
 	for i := range catalog {
 		entry := &catalog[i]
 		isRepair := slices.Contains(m.after(new(entry.kind.For(args))).repaired, 3)
-		bringsBack := entry.starts != noServer && entry.starts != newServers || entry.takesDown == restartsNodes || isRepair
+		bringsBack := entry.starts != noServer && !entry.starts.isNew() || entry.takesDown == restartsNodes || isRepair
 		// An old disk has the records, and a passive step only investigates.
 		if !bringsBack || entry.asksForOldDisk() || entry.isPassive {
 			continue

@@ -436,11 +436,11 @@ func (m *model) addJoinInstruction(step *actions.Step, ids []cluster.NodeID) {
 func (d *definition) addJoinChecks(model *model, step *actions.Step, action *actions.Action) {
 	var emptied []cluster.NodeID
 	switch {
-	case action.AddsNodes && d.isIndependent && !model.canSealNow(): // no precondition withholds such advice
+	case action.AddsNodes && d.planned == independently && !model.canSealNow(): // no precondition withholds such advice
 		step.Do = message.New("Do not add a node while logs cannot be sealed. Repair that first, and check again.")
-	case action.AddsNodes && d.isIndependent && !model.mayAddNodeNow():
+	case action.AddsNodes && d.planned == independently && !model.mayAddNodeNow():
 		step.Do = message.New("Do not add a node while logs may lack records. Repair that first, and check again.")
-	case d.starts == newServers, action.AddsNodes:
+	case d.starts.isNew(), action.AddsNodes:
 		model.addJoinInstruction(step, nil)
 	case d.starts == withoutData:
 		emptied = lists.Without(action.Args.Nodes, model.mayStartEmpty)

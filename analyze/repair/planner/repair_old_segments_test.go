@@ -334,8 +334,8 @@ func TestSaveReplicas_PrecedesEveryDisturbanceInEveryState(t *testing.T) {
 		"removed, beside an outage": {given.Removed(5), withService(health.Outage)},
 	} {
 		for _, entry := range catalog {
-			disturbs := entry.starts == newServers || entry.givesUpDisk || entry.takesDown != noDowntime
-			if !disturbs || entry.onlyPreserves || entry.isFixed || entry.isExclusive {
+			disturbs := entry.starts.isNew() || entry.givesUpDisk || entry.takesDown != noDowntime
+			if !disturbs || entry.onlyPreserves || entry.planned == inProcedure || entry.planned == exclusively {
 				continue
 			}
 			t.Run(name+"/"+string(entry.kind), func(t *testing.T) {

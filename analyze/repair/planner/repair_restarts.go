@@ -213,7 +213,7 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 		entry := definitionOf(step.Action)
 		removesStoppedNode := entry.isLastPartOfRemoval() && !status.IsUp(id)
 		settles := entry.givesUpDisk || entry.starts != noServer || removesStoppedNode
-		return settles && !entry.isFallback && step.SharesPathWith(steps[i]) && names(step)
+		return settles && entry.planned != asFallback && step.SharesPathWith(steps[i]) && names(step)
 	}
 	if slices.ContainsFunc(steps, starts) {
 		return false
@@ -229,7 +229,7 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.NodeID) bool {
 	repairs := func(step actions.Step) bool {
 		entry := definitionOf(step.Action)
-		return (entry.givesUpDisk || entry.starts != noServer) && !entry.isFallback &&
+		return (entry.givesUpDisk || entry.starts != noServer) && entry.planned != asFallback &&
 			slices.Contains(step.Args.Nodes, id)
 	}
 	return !status.Evidence().Node(id).StorageState.IsOutOfService() && !slices.ContainsFunc(steps, repairs)
@@ -244,7 +244,7 @@ func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []actions.S
 		// Snapshots fail, and so stay in the plan, until the workers have restarted with a destination.
 		mayNeedRestart := step.Action == actions.CreateMissingSnapshots && steps[i].MayNeedUngatedRestarts
 		switch {
-		case !step.SharesPathWith(steps[i]), entry.isFallback && !entry.savesReplicas():
+		case !step.SharesPathWith(steps[i]), entry.planned == asFallback && !entry.savesReplicas():
 		case step.Action == actions.CaptureOnNode: // health.Status.ExceptionFor decides which evidence a restart needs
 		case entry.leavesNoTrace(), mayNeedRestart, entry.savesReplicas(): // a capture may lack the durable LSNs
 			unverifiable = append(unverifiable, step)

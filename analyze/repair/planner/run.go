@@ -207,7 +207,7 @@ func (r *run) placeOrExplain(action queuedAction) {
 	}
 	// The attempt is discarded: steps that only prepare this one would be in vain.
 	r.enqueue(*unrepaired, action.goals, noStep)
-	mayProceedForOtherLogs := definitionOf(action.Kind).isPerLog && len(unrepaired.Args.Logs) > 0
+	mayProceedForOtherLogs := definitionOf(action.Kind).planned == perLog && len(unrepaired.Args.Logs) > 0
 	if mayProceedForOtherLogs && len(r.refusals) < maxRefusals {
 		r.refusals = append(slices.Clip(r.refusals), *unrepaired)
 		r.enqueue(action.Action, action.goals, noStep)
@@ -219,10 +219,10 @@ func (r *run) placeOrExplain(action queuedAction) {
 //
 // A log is removed if the planner has already withheld a step for it (see run.refusals). The
 // explanation for that log is then queued, so that the plan says why the log is left out. An action
-// that cannot be applied to single logs (see definition.isPerLog) stays unchanged, and the result
+// that cannot be applied to single logs (see perLog) stays unchanged, and the result
 // is true.
 func (r *run) dropBlockedLogs(action *queuedAction) bool {
-	if len(r.refusals) == 0 || !definitionOf(action.Kind).isPerLog {
+	if len(r.refusals) == 0 || definitionOf(action.Kind).planned != perLog {
 		return true
 	}
 	capture := r.model.capture()
@@ -525,7 +525,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []cluster.NodeID) {
 	entry := definitionOf(action.Kind)
 	started := r.model.repaired
-	appliesIfStartFails := entry.isFallback || entry.givesUpDisk && lists.Overlap(action.Args.Nodes, started)
+	appliesIfStartFails := entry.planned == asFallback || entry.givesUpDisk && lists.Overlap(action.Args.Nodes, started)
 	if len(started) == 0 || appliesIfStartFails || entry.isPassive && !entry.isMaintenance {
 		return nil
 	}
@@ -538,7 +538,7 @@ func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []c
 	withoutStarts := r.model
 	withoutStarts.progress = unskipped.progress
 	withoutStarts.repaired = nil
-	if !entry.isFixed && entry.firstFailed(&withoutStarts, action.Args) != nil {
+	if entry.planned != inProcedure && entry.firstFailed(&withoutStarts, action.Args) != nil {
 		return started
 	}
 	for _, i := range prerequisites {

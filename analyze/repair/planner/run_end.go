@@ -131,7 +131,7 @@ func (m *model) isStartInDoubt(id cluster.NodeID) bool {
 func (r *run) hasBegunEmptyStart() bool {
 	return len(r.model.keptStopped)+len(r.model.inspected) > 0 || slices.ContainsFunc(r.done, func(step doneStep) bool {
 		entry := definitionOf(step.action.Kind)
-		return entry.givesUpDisk || entry.isFixed
+		return entry.givesUpDisk || entry.planned == inProcedure
 	})
 }
 
@@ -210,7 +210,7 @@ func (r *run) isBeyondEarlyEnd(action *queuedAction, why occasion) bool {
 	model := &r.model
 	isRound := entry.kind == actions.ConfigureSnapshots
 	switch {
-	case model.earlyEnd.whole == nil, entry.isFallback, r.branch == actions.DiskKept:
+	case model.earlyEnd.whole == nil, entry.planned == asFallback, r.branch == actions.DiskKept:
 		return false
 	case model.hasOutage():
 		awaitsEnd := model.hasDone(
@@ -251,7 +251,7 @@ func (r *run) canWait(action *queuedAction) bool {
 		return false
 	}
 	appliesIfStartFails := entry.givesUpDisk && lists.Overlap(action.Args.Nodes, model.repaired)
-	if appliesIfStartFails || entry.isFallback || entry.recaptures || entry.endsPlan {
+	if appliesIfStartFails || entry.planned == asFallback || entry.recaptures || entry.endsPlan {
 		return false
 	}
 	return r.canWaitInOutage(action)

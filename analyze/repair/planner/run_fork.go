@@ -191,7 +191,7 @@ func (r *run) planBeforeFork() {
 		added := attempt.done[len(r.done):]
 		dependsOnDisk := func(s doneStep) bool {
 			entry := definitionOf(s.action.Kind)
-			return bringsBackDisk(s.action) || entry.isFallback && !entry.onlyPreserves
+			return bringsBackDisk(s.action) || entry.planned == asFallback && !entry.onlyPreserves
 		}
 		if isPlaced && !slices.ContainsFunc(added, dependsOnDisk) {
 			*r = *attempt

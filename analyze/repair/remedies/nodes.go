@@ -435,8 +435,8 @@ func AddLogServerRole(status *health.Status, ids ...cluster.NodeID) actions.List
 	newcomers := lists.Filter(ids, func(id cluster.NodeID) bool { return nodes.Member(id).WasNeverLogServer() })
 	list := actions.AddLogServerRole.UnlessEmpty(message.Nodes(lists.Without(ids, newcomers)...))
 	if len(newcomers) > 0 {
-		// The planner merges only actions whose texts are equal.
-		list = append(list, actions.AddLogServerRole.For(message.Args{Nodes: newcomers, Text: "with a taken id"}))
+		args := message.Nodes(newcomers...)
+		list = append(list, actions.Action{Kind: actions.AddLogServerRole, Args: args, HasTakenIDs: true})
 	}
 	return list
 }
