@@ -205,11 +205,11 @@ var Requirements = []Requirement{
 		},
 	},
 	{
-		Evidence: "that a snapshot is younger than its records", NeededBy: dataAndOperations,
-		Sources: []documents.Kind{evidence.StatusRequest},
+		Evidence: "that a snapshot is younger than its records", NeededBy: allButAvailability,
+		Sources: []documents.Kind{evidence.StatusRequest, documents.EpochMetadata},
 		isLost: func(status *Status, _ *evidence.FailedRequest) bool {
-			needsUptime := func(p *durability.Partition) bool { return p.SnapshotNeedsUptime }
-			return slices.ContainsFunc(status.evidence.Durability.Partitions(), needsUptime)
+			isInDoubt := func(p *durability.Partition) bool { return p.IsSnapshotInDoubt }
+			return slices.ContainsFunc(status.evidence.Durability.Partitions(), isInDoubt)
 		},
 	},
 	{
@@ -227,13 +227,16 @@ var Requirements = []Requirement{
 		},
 	},
 	{
-		Evidence: "the snapshots of trimmed logs, and all that were captured", NeededBy: dataAndOperations,
+		Evidence: "the snapshots of trimmed logs", NeededBy: dataAndOperations,
 		Sources: []documents.Kind{documents.SnapshotRepository},
+		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return hasTrimmedLog(status.evidence) },
+	},
+	{
 		// A new replica starts from a snapshot even if its log is complete. Where the repository could
-		// not be read, the capture counts as one that did not ask for it, unless a log depends on it.
-		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
-			return failed.OutputLost || hasTrimmedLog(status.evidence)
-		},
+		// not be read, the capture counts as one that did not ask for it.
+		Evidence: "the snapshots that were captured", NeededBy: allButAvailability,
+		Sources: []documents.Kind{documents.SnapshotRepository},
+		isLost:  func(_ *Status, failed *evidence.FailedRequest) bool { return failed.OutputLost },
 	},
 }
 

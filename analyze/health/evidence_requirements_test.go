@@ -128,11 +128,11 @@ func TestRequirements_Decisions(t *testing.T) {
 		{"listing", whole(documents.SnapshotRepository), nil, nil, nil},
 		{"listing, log trimmed", whole(documents.SnapshotRepository), given.TrimPoint(1), nil, dataAndOperations},
 		{"listing succeeded, but is missing", evidence.FailedRequest{Kind: documents.SnapshotRepository, OutputLost: true},
-			nil, nil, dataAndOperations},
+			nil, nil, allButAvailability},
 
 		{"status", status, oneVoterSeen, nil, nil},
 		{"status, snapshot may predate a restore", status, oneVoterSeen,
-			func(st *Status) { st.evidence.Durability.Partition(0).SnapshotNeedsUptime = true }, dataAndOperations},
+			func(st *Status) { st.evidence.Durability.Partition(0).IsSnapshotInDoubt = true }, allButAvailability},
 		{"status, voter not seen", status, given.All(oneVoterSeen, given.Metadata("member", 5)), nil, predictions},
 		{"status, voter down", status, given.All(oneVoterSeen, given.Metadata("member", 5), given.Down(5)), nil, nil},
 		{"status, node restarted often", status, oneVoterSeen, n5(func(n *sim.Node) { n.Generation.Generation = 50 }),

@@ -15,7 +15,7 @@ import (
 
 // isSnapshotAbandoned reports whether the newest snapshot, which ends at lsn, was made from other
 // records than those of the log. No means that there is no proof. Unknown means that the proof
-// depends on an uptime that the capture lacks.
+// depends on an uptime, or on the age of the replica set, that the capture lacks.
 func (s *Sources) isSnapshotAbandoned(lsn cluster.LSN) (isAbandoned Tristate) {
 	capture := s.model.capture
 	if latest := capture.Repository.Get(s.ID); latest != nil {
@@ -24,9 +24,10 @@ func (s *Sources) isSnapshotAbandoned(lsn cluster.LSN) (isAbandoned Tristate) {
 	// A snapshot flushes the store of the leader that creates it. If the replica set is older than the
 	// record, that leader is still a member. The chain must agree, because a replica set has the time
 	// at which it was planned, and the former members can lead until it takes over.
-	epoch := capture.Epoch(s.ID)
-	if epoch == nil || epoch.Current == nil || len(epoch.Current.ReplicaSet) == 0 {
-		return isAbandoned
+	members := lists.Map(s.processors, func(replica evidence.ProcessorStatus) cluster.NodeID { return replica.Node.ID })
+	var placedAt time.Time
+	if epoch := capture.Epoch(s.ID); epoch != nil && epoch.Current != nil {
+		members, placedAt = epoch.Current.ReplicaSet, epoch.Current.ModifiedAt
 	}
 	hasNotFlushed := func(id cluster.NodeID) bool {
 		replica := s.processorOn(id)
@@ -36,10 +37,13 @@ func (s *Sources) isSnapshotAbandoned(lsn cluster.LSN) (isAbandoned Tristate) {
 	// The repository is listed last, so its snapshot may be newer than the statuses of the replicas.
 	knowsSnapshot := func(replica evidence.ProcessorStatus) bool { return replica.ArchivedLSN >= lsn }
 	predatesStatuses := s.isListedSnapshotOld() || slices.ContainsFunc(s.processors, knowsSnapshot)
-	if predatesStatuses && lists.All(epoch.Current.ReplicaSet, hasNotFlushed) && s.allSequencersHaveReplicas(lsn) {
-		return max(isAbandoned, s.isWrittenAfter(lsn, epoch.Current.ModifiedAt))
+	switch {
+	case len(members) == 0 || !predatesStatuses || !lists.All(members, hasNotFlushed) || !s.allSequencersHaveReplicas(lsn):
+		return isAbandoned
+	case placedAt.IsZero(): // any restart may have followed the placement
+		return max(isAbandoned, min(Unknown, s.isWrittenAfter(lsn, time.Unix(0, 0))))
 	}
-	return isAbandoned
+	return max(isAbandoned, s.isWrittenAfter(lsn, placedAt))
 }
 
 // isWrittenAfter reports whether the record at lsn was written after the given time, because the

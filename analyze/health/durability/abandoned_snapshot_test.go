@@ -111,8 +111,9 @@ func TestAbandonedSnapshot_Decisions(t *testing.T) {
 			all(neverFlushed, inReplica(2, func(r *replicaRow) { r.ReportsDurableLSN = false })), no},
 		{"a member does not report", all(neverFlushed, replicaSet(1, 1, 2, 3), placedBefore(time.Hour)), no},
 		{"replica set is empty", all(neverFlushed, replicaSet(1), placedBefore(time.Hour)), no},
-		{"replica set is not captured", all(neverFlushed, inCapture(func(c *evidence.Capture) { c.Epochs = nil })), no},
-		{"replica set is of unknown age", all(neverFlushed, replicaSet(1, 1, 2)), no},
+		{"replica set is not captured", all(neverFlushed, inCapture(func(c *evidence.Capture) { c.Epochs = nil })), unknown},
+		{"replica set is of unknown age", all(neverFlushed, replicaSet(1, 1, 2)), unknown},
+		{"replica set is of unknown age, and has flushed", all(neverFlushed, replicaSet(1, 1, 2), replicaAt(1, 100, 50)), no},
 		{"replica moved at the restart", all(neverFlushed, placedBefore(time.Minute)), no},
 		{"former member has led since", all(neverFlushed, sequencerIs(2, cluster.GenerationalNodeID{ID: 3, Generation: 2})),
 			no},
@@ -122,8 +123,8 @@ func TestAbandonedSnapshot_Decisions(t *testing.T) {
 			if want := row.want == yes; p.SnapshotAheadOfLog != want {
 				t.Errorf("SnapshotAheadOfLog = %t, want %t", p.SnapshotAheadOfLog, want)
 			}
-			if want := row.want == unknown; p.SnapshotNeedsUptime != want {
-				t.Errorf("SnapshotNeedsUptime = %t, want %t", p.SnapshotNeedsUptime, want)
+			if want := row.want == unknown; p.IsSnapshotInDoubt != want {
+				t.Errorf("IsSnapshotInDoubt = %t, want %t", p.IsSnapshotInDoubt, want)
 			}
 		})
 	}

@@ -24,8 +24,8 @@ type Sources struct {
 	// cluster was restored from an older backup. Until Tail has passed the snapshot, Restate discards
 	// new snapshots. From then on, a new replica imports it and silently mixes both histories.
 	SnapshotAheadOfLog bool
-	// SnapshotNeedsUptime is true if SnapshotAheadOfLog depends on an uptime that the capture lacks.
-	SnapshotNeedsUptime bool
+	// IsSnapshotInDoubt is true if SnapshotAheadOfLog depends on a time that the capture lacks.
+	IsSnapshotInDoubt bool
 	// AheadOfLog are the nodes whose replicas are parked because they applied records beyond the
 	// tail that they found, in ascending order. The log may have lost these records.
 	AheadOfLog []cluster.NodeID
@@ -100,7 +100,7 @@ func (m *Model) newPartition(
 	}
 	sources.Tail = sources.findTail()
 	lsn, isAhead := sources.findSnapshot(sources.Tail)
-	sources.SnapshotLSN, sources.SnapshotAheadOfLog, sources.SnapshotNeedsUptime = lsn, isAhead == Yes, isAhead == Unknown
+	sources.SnapshotLSN, sources.SnapshotAheadOfLog, sources.IsSnapshotInDoubt = lsn, isAhead == Yes, isAhead == Unknown
 
 	partition := &Partition{
 		Sources:         sources,

@@ -12,7 +12,7 @@ import (
 )
 
 // findSnapshot returns the value of SnapshotLSN for a log that ends at tail, and whether that snapshot
-// belongs to another history: see SnapshotAheadOfLog and SnapshotNeedsUptime.
+// belongs to another history: see SnapshotAheadOfLog and IsSnapshotInDoubt.
 func (s *Sources) findSnapshot(tail cluster.LSN) (lsn cluster.LSN, isAheadOfLog Tristate) {
 	capture := s.model.capture
 	latest := capture.Repository.Get(s.ID)

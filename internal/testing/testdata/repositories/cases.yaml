@@ -294,3 +294,5 @@
 # that folder, the answer was NO.
 - run: whatif --without N2 listed-bucket-is-missing.tar.gz
   exit: [3]
+- run: whatif --replication 3 listed-bucket-is-missing.tar.gz
+  exit: [3]
