@@ -72,6 +72,9 @@ func reportPlacementFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
 		says.Many += ": their placement is frozen on " + where
 		finding.AddEvidence(epoch.Current.Pos, "the replica set of partition %d", epoch.Partition)
 		finding.Severity = lint.Warning
+		if isStoppedByFreeze(pass, epoch) {
+			finding.Severity = lint.Error
+		}
 		finding.Why = "The freeze keeps other nodes from taking over."
 	}
 	pass.ReportAs(says, finding)
@@ -85,7 +88,7 @@ func replicaLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
 	}
 	replicas, workers := epoch.Current.ReplicaSet, pass.Health.Evidence().PartitionState(epoch.Partition).Replicas
 	others := lists.Filter(replicas, func(id cluster.NodeID) bool { return !slices.Contains(workers, id) })
-	isDown := isPartitionDown(pass, epoch.Partition)
+	isDown := isPartitionDown(pass, epoch.Partition) || isStoppedByFreeze(pass, epoch)
 	if lists.All(replicas, pass.Health.IsUnresponsive) {
 		one, many := pass.Health.DownPhrases(replicas...)
 		return wording.Plural(len(replicas), phrases.NodeIDs(replicas)+" "+one, "they "+many)
@@ -105,12 +108,20 @@ func reportLeadershipFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
 		says.One += ": leader election is frozen, and " + why
 		says.Many += ": leader election is frozen, and " + why
 		finding.Severity = lint.Warning
-		if epoch.HasLeaderWithoutReplica() {
+		if epoch.HasLeaderWithoutReplica() || isStoppedByFreeze(pass, epoch) {
 			finding.Severity = lint.Error
 		}
 		finding.Why = "The freeze keeps other nodes from taking over."
 	}
 	pass.ReportAs(says, finding)
+}
+
+// isStoppedByFreeze reports whether a freeze leaves the partition without a leader, in a capture
+// without a partition table. With that table, the outage has a finding of its own.
+func isStoppedByFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) bool {
+	state := pass.Health.Evidence().PartitionState(epoch.Partition)
+	hasNoWorker := state.PlacementFrozen && state.ReplicasKnown && len(state.Replicas) == 0 && epoch.Next == nil
+	return pass.Snapshot.EffectiveMetadata().Partitions == nil && (hasNoWorker || state.LeadershipFrozen && state.Stalled)
 }
 
 // unavailability returns "is unavailable" if the health status confirms that for the partition, and

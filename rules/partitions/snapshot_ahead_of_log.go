@@ -33,7 +33,7 @@ var SnapshotAheadOfLog = &lint.Rule{
 func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
 	inspect.RequireAssessment(pass)
 	for _, p := range pass.Health.Evidence().Durability.Partitions() {
-		lacksUptime := p.SnapshotNeedsUptime && pass.Capture.LacksRows(documents.StatusOutput, 0)
+		lacksUptime := p.IsSnapshotInDoubt && pass.Capture.LacksRows(documents.StatusOutput, 0)
 		pass.Require(!lacksUptime, documents.StatusOutput)
 		archived := pass.Capture.Live.LatestArchived(p.ID)
 		if !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
