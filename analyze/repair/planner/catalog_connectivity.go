@@ -224,6 +224,11 @@ var connectivityActions = []definition{
 		kind: actions.CheckVqueues, phase: phaseFixConfiguration,
 		isPassive: true, planned: independently,
 	},
+	// TurnOffTrims keeps the leaders of partitions from trimming by themselves: see trimsAreOff.
+	{
+		kind: actions.TurnOffTrims, phase: phaseFixConfiguration,
+		isPassive: true, isIndependent: true,
+	},
 
 	// ConnectLogServers applies to Args.Nodes, whose sequencers may not reach their log servers.
 	{

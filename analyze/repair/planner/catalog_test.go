@@ -65,7 +65,7 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 // isGeneral reports whether each action of this kind supplies its own wording.
 func isGeneral(kind actions.Kind) bool {
 	return slices.Contains([]actions.Kind{
-		actions.CaptureAgain, actions.CheckVqueues, actions.ChooseRelease, actions.EditConfiguration, actions.Inspect,
+		actions.CaptureAgain, actions.CheckVqueues, actions.TurnOffTrims, actions.ChooseRelease, actions.EditConfiguration, actions.Inspect,
 		actions.ManageServices, actions.Recapture, actions.RestartWithChange,
 	}, kind)
 }

@@ -51,7 +51,7 @@ type precondition struct {
 func (d *definition) preconditions() []*precondition {
 	all := d.requires
 	if d.beginsSeal() {
-		all = slices.Concat(all, d.sealGuards(), requires(livenessIsKnown))
+		all = slices.Concat(all, d.sealGuards(), requires(livenessIsKnown, trimsAreOff))
 	}
 	if d.starts != noServer || d.takesDown == stopsNodes {
 		all = slices.Concat(all, requires(noOtherClusterRuns))

@@ -30,6 +30,22 @@ var releaseCanTrim = func() *precondition {
 	return p
 }()
 
+// trimsAreOff guards every step that gives logs a new segment. It requires that no leader trims a
+// log by itself that its release cannot trim, because the first trim of that segment would panic.
+var trimsAreOff = establishedBy("No step may give a log a new segment while its leader would panic in the next trim.",
+	func(model *model, _ message.Args) actions.List {
+		if !model.mayPanicInTrim() || model.hasDone(actions.TurnOffTrims) {
+			return nil
+		}
+		return actions.List{actions.TurnOffTrims.Described(`Set worker.durability-mode = "none" in restate.toml on all ` +
+			"workers, which reload that file. Remove it once all nodes run Restate 1.8.1 or newer.")}
+	})
+
+// mayPanicInTrim reports whether a worker may trim one of logsTooLongToTrim by itself.
+func (m *model) mayPanicInTrim() bool {
+	return len(m.logsTooLongToTrim()) > 0 && !m.status.Evidence().Durability.IsAutomaticTrimOff()
+}
+
 // logsTooLongToTrim returns, in ascending order, the logs that have passed 2^32 records, if a node
 // that could trim them may run a release that cannot. Admin nodes trim on request, and workers by
 // themselves. A node that stays down does not count, so that it can still be removed.

@@ -43,6 +43,16 @@ func TestReleaseCanTrim_Decisions(t *testing.T) {
 	})
 }
 
+func TestTrimsAreOff_Decisions(t *testing.T) {
+	checkPrecondition(t, trimsAreOff, message.Args{}, actions.TurnOffTrims, []preconditionRow{
+		{"a short log", nil, nil, sim.Yes},
+		{"a long log", given.LongLog, nil, sim.No},
+		{"the release can trim it", given.All(given.LongLog, given.Release("1.8.1")), nil, sim.Yes},
+		{"no worker trims", given.All(given.LongLog, given.Setting(evidence.SettingDurabilityMode, "none")), nil, sim.Yes},
+		{"a step turns the trims off", given.LongLog, afterStep(actions.TurnOffTrims), sim.Yes},
+	})
+}
+
 func TestNewPlan_WithholdsEveryTrimOfLongLog(t *testing.T) {
 	for _, kind := range []actions.Kind{actions.TrimLogs, actions.SnapshotForStandIn, actions.CompactStorage} {
 		t.Run(string(kind), func(t *testing.T) {

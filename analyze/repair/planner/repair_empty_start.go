@@ -374,7 +374,7 @@ func addEarlyReturnReason(entry *definition, model *model) {
 		entry.addOwnCheck(checkTemplate{
 			text: "Optional, to save a restart later: if you already have a bucket, give {nodes} its URL as " +
 				"worker.snapshots.destination. " + unusedPrefixInstruction + " Do not wait for a bucket." +
-				message.Template(wording.If(!model.forbidsInterval(), " "+noIntervalYet)),
+				message.Template(wording.If(!model.forbidsInterval(), " "+string(model.againstAutomaticTrims()))),
 		})
 	}
 }

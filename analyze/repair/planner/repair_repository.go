@@ -156,11 +156,10 @@ func (m *model) warnOfKills() string {
 // trimmed its logs by itself. That broke a replica which then moved to a worker without the
 // destination.
 func (m *model) adviseSnapshotInterval() (warning string, followUp message.Message) {
-	hasDefault := func(id cluster.NodeID) bool { return m.nodes().Get(id).Release.Has(cluster.DefaultSnapshotInterval) }
 	switch {
 	case len(m.status.Evidence().Durability.Workers) == 1:
 		return "", nil
-	case slices.ContainsFunc(m.status.Evidence().Durability.Workers, hasDefault):
+	case m.hasDefaultInterval():
 		return `Set worker.durability-mode = "none" together with the destination. ` +
 				"This release has a default snapshot interval, " +
 				"and automatic trims can break replicas on other workers.",

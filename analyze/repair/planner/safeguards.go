@@ -118,6 +118,8 @@ const (
 const (
 	exceptionClause = "Unless a step says so, "
 	noIntervalYet   = "Do not set a snapshot interval yet: automatic trims can break replicas on other workers."
+	noDefaultTrims  = `Do not let a worker have a snapshot destination without worker.durability-mode = "none" yet: ` +
+		"this release has a default snapshot interval, and automatic trims can break replicas on other workers."
 )
 
 // diskSafeguards returns the safeguards that protect disks and snapshots. They tell the operator
@@ -198,9 +200,9 @@ func (m *model) commandSafeguards(restarts health.RestartBans) []safeguard {
 			"Do not trim or reconfigure {log names}: replicas have applied records that are missing there."},
 		{len(tooLong.Logs) > 0, tooLong, always,
 			"Do not trim {log names} before all nodes run Restate 1.8.1 or newer: an older node can panic (#5589)."},
-		{len(tooLong.Logs) > 0 && !status.Evidence().Durability.IsAutomaticTrimOff(), tooLong, always,
-			`Until then, set worker.durability-mode = "none" on all workers before any restart or new segment.`},
-		{m.forbidsInterval(), all, always, noIntervalYet},
+		{m.mayPanicInTrim(), tooLong, always,
+			`Before any restart or new segment, set worker.durability-mode = "none" on all workers.`},
+		{m.forbidsInterval(), all, always, m.againstAutomaticTrims()},
 		{status.MayHaveForeignData(), all, always,
 			"Do not create a snapshot or trim a log: either would make foreign data permanent."},
 		{status.Has(health.SequencerDisputed), all, always,
@@ -397,6 +399,22 @@ func (m *model) absentFromPastedNodesets() (ids []cluster.NodeID) {
 func (m *model) haveLastCopies(absent []cluster.NodeID) bool {
 	return len(absent) > 0 && m.status.IsFullCapture() &&
 		slices.ContainsFunc(m.segmentsOn(absent), m.hasNoSurvivingRecord)
+}
+
+// againstAutomaticTrims returns the sentence that keeps the operator from starting automatic trims
+// before all workers share a snapshot repository.
+func (m *model) againstAutomaticTrims() message.Template {
+	if m.hasDefaultInterval() {
+		return noDefaultTrims
+	}
+	return noIntervalYet
+}
+
+// hasDefaultInterval reports whether a worker creates snapshots as soon as it has a destination.
+func (m *model) hasDefaultInterval() bool {
+	return slices.ContainsFunc(m.status.Evidence().Durability.Workers, func(id cluster.NodeID) bool {
+		return m.nodes().Get(id).Release.Has(cluster.DefaultSnapshotInterval)
+	})
 }
 
 // forbidsInterval reports whether the report must warn against setting a snapshot interval, which

@@ -129,6 +129,7 @@ func TestSafeguards_Decisions(t *testing.T) {
 		{"the last member has records", all(twoRemoved, given.Records(100, 1)), lastCopies, false},
 
 		{"copies and a repository are missing", all(removed, given.NoRepository), noInterval, true},
+		{"the interval is on by default", all(given.Release("1.8.2"), removed, given.NoRepository), "durability-mode", true},
 		{"the workers share a repository", all(removed, given.Destinations()), noInterval, false},
 		{"the repository is unknown", all(removed, export), noInterval, false},
 		{"only a repository is missing", given.NoRepository, noInterval, false},
