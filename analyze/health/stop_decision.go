@@ -170,8 +170,7 @@ func (st *Status) DescribeWait(c Condition) string {
 
 // AdviseOnFollowers says what to do if the replicas of the condition c stay behind.
 func (st *Status) AdviseOnFollowers(c Condition) string {
-	return SlowFollowerAdvice + wording.If(st.MayNeedFollowerRestart(c),
-		" If its applied LSN does not move at all, restart its node, once `restate-lint whatif` allows that.")
+	return SlowFollowerAdvice + wording.If(st.MayNeedFollowerRestart(c), " "+StuckFollowerAdvice)
 }
 
 // MayNeedFollowerRestart reports whether a replica of the condition c lags, and may have stopped
@@ -197,6 +196,10 @@ func (st *Status) mayAwaitUnresponsiveNode(replica Replica) bool {
 
 // SlowFollowerAdvice says what to do about a follower that advances more slowly than its leader.
 const SlowFollowerAdvice = "A follower that never catches up needs less traffic or more resources."
+
+// StuckFollowerAdvice follows SlowFollowerAdvice: see MayNeedFollowerRestart.
+const StuckFollowerAdvice = "If its applied LSN does not move at all, restart its node, " +
+	"once `restate-lint whatif` allows that."
 
 // MustWait reports whether the cluster is available and still recovering from a restart, and has no
 // fault that forbids the next restart anyway.

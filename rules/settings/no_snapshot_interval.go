@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze/actions"
@@ -68,6 +69,18 @@ const noIntervalYet = "Do not set an interval until a capture shows the same sna
 // is cautious, because configuration files show neither whether the cluster is running, nor with
 // which snapshot destination its workers were started.
 func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.Server) actions.List {
+	if HasPeerWithOtherRepository(all, config) {
+		return advice.New(actions.EditConfiguration, noIntervalYet)
+	}
+	return advice.New(actions.EditConfiguration,
+		"If the cluster is already running, first check that a capture shows the same snapshot destination "+
+			"on all workers. Only then set {} or {} on all of them.",
+		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
+}
+
+// HasPeerWithOtherRepository reports whether one of the configurations in the given list is that of
+// a worker in the same cluster as config, with another snapshot repository or none.
+func HasPeerWithOtherRepository(all []*serverconfig.Server, config *serverconfig.Server) bool {
 	differsIn := func(other *serverconfig.Server, setting string) bool {
 		return !other.Hides(setting) &&
 			evidence.URLKey(other.FormatValue(setting)) != evidence.URLKey(config.FormatValue(setting))
@@ -79,13 +92,7 @@ func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.S
 			(differsIn(other, evidence.SettingSnapshotDestination) ||
 				differsIn(other, evidence.SettingSnapshotEndpoint))
 	}
-	if slices.ContainsFunc(all, hasOtherRepository) {
-		return advice.New(actions.EditConfiguration, noIntervalYet)
-	}
-	return advice.New(actions.EditConfiguration,
-		"If the cluster is already running, first check that a capture shows the same snapshot destination "+
-			"on all workers. Only then set {} or {} on all of them.",
-		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
+	return slices.ContainsFunc(all, hasOtherRepository)
 }
 
 // adviseInterval returns the advice to set a snapshot interval in a running cluster. An interval
@@ -109,7 +116,7 @@ func adviseInterval(pass *diagnosis.Pass) actions.List {
 func configLacksInterval(pass *diagnosis.Pass, config *serverconfig.Server) bool {
 	hasInterval := config.Has(evidence.SettingSnapshotIntervalTime) ||
 		config.Has(evidence.SettingSnapshotIntervalRecords)
-	if hasInterval || config.Release().Has(cluster.DefaultSnapshotInterval) {
+	if hasInterval || cmp.Or(pass.Target(), config.Release()).Has(cluster.DefaultSnapshotInterval) {
 		return false
 	}
 	requireSettings(pass, config, evidence.SettingSnapshotDestination, evidence.SettingSnapshotIntervalTime)

@@ -103,6 +103,8 @@ const (
 	NoMetadataStoreFlag
 	// RaisesInvocationMemory means that a server raises a low per-invocation-memory-limit.
 	RaisesInvocationMemory
+	// UploadSizes means that the sizes of the parts in which a snapshot is uploaded are settings.
+	UploadSizes
 	// FirstReplicaLeads means that the first replica of a replica set is the preferred leader again.
 	FirstReplicaLeads
 	// WritesCompactSchema means that nodes write the schema registry in its compact encoding by
@@ -150,6 +152,7 @@ var featureTable = [...]Release{
 	UnquotedZeroDuration:     {1, 8, 2, ""},  // Restate's sources
 	NoMetadataStoreFlag:      {1, 8, 2, ""},  // Restate's sources
 	RaisesInvocationMemory:   {1, 8, 2, ""},  // Restate's sources
+	UploadSizes:              {1, 8, 2, ""},  // Restate's sources
 	FirstReplicaLeads:        {1, 8, 2, ""},  // Restate's sources; not measured
 	WritesCompactSchema:      {1, 9, 0, ""},  // release notes of 1.8
 }

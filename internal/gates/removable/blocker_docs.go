@@ -48,7 +48,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	BlockedByInactiveReplica: {
 		meaning: "A replica on another node has not started or does not keep up with its leader, " +
 			"so that replica cannot take over. The status Active does not show that a replica has caught up.",
-		remedy: planner.CatchUpInstruction + " " + health.SlowFollowerAdvice,
+		remedy: planner.CatchUpInstruction + " " + health.SlowFollowerAdvice + " " + health.StuckFollowerAdvice,
 	},
 	BlockedByStorageState: {
 		meaning: "The log server is read-write, so Restate still selects it for new nodesets.",

@@ -179,7 +179,7 @@ var upgradeHazards = []hazard{
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
 			Do: message.New("A delayed call is a send with a delay, from a service or through the ingress. " +
-				"This query finds those that are stored, so also ask the developers of your services."),
+				"This query shows whether any are in use, but misses those that are no longer stored."),
 			Command: message.New(`restate sql "SELECT target_service_name, target_handler_name, count(*) ` +
 				`FROM sys_invocation_status WHERE scheduled_at IS NOT NULL GROUP BY 1, 2"`),
 		}},

@@ -40,11 +40,11 @@ func (r *Report) reserveUnknownPatch(target cluster.Release, hasOthers bool) {
 	r.take(func(f Finding) bool { return f.Gate == newerPatchID && f.hazard.subject.release == target })
 	answer := "a GO"
 	if hasOthers {
-		answer = "UNKNOWN too"
+		answer = "UNKNOWN too,"
 	}
 	r.addReservation(newFinding(upgradeBlockedID, unknownReleaseID, fmt.Sprintf(
-		"This version of restate-lint does not know Restate %v. Judged as %v, the newest known patch, it would get %s, "+
-			"with this report. Read its release notes, or use a newer restate-lint.",
+		"This version of restate-lint does not know Restate %v. Judged as %v, the newest known patch, it would get %s "+
+			"and the report below. Decide by its release notes, or use a newer restate-lint.",
 		target, compat.JudgedAs(target), answer)))
 }
 

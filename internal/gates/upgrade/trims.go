@@ -6,9 +6,11 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/repair/planner"
 	"restate-lint/analyze/repair/remedies"
+	"restate-lint/rules/settings"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
@@ -33,40 +35,52 @@ func (e *evaluator) checkDefaultSnapshots(next cluster.Release) {
 		id: defaultSnapshotsID, evidence: "Restate release notes 1.8.2; not measured",
 		message: "From Restate 1.8.2 on, a worker with a snapshot destination and no interval creates snapshots " +
 			"by itself, and then trims the logs.",
+		question: "Whether a worker has a snapshot destination and no interval, so that Restate 1.8.2 begins to trim.",
 	}
-	var found detection
-	for _, f := range e.report.checked.Findings {
-		if f.Rule == lint.RuleNoSnapshotInterval {
-			found.add(f.Pos, "%s", f.Observed)
-		}
+	found, isForbidden := e.detectRunningWithoutInterval()
+	if len(e.Live.SettingsOf(evidence.SettingSnapshotDestination)) == 0 {
+		found, isForbidden = detectConfigsWithoutInterval(e.Capture)
 	}
-	isTrimOff := e.status.Evidence().Durability.IsAutomaticTrimOff()
-	if len(found.observed) > 0 && !isTrimOff && !diagnosis.MayTrimAutomatically(e.status) {
+	if isForbidden {
 		h.isBlocker = true
-		h.message += " That can break replicas now, so `restate-lint check` forbids an interval."
+		h.message += " Now, such trims can break replicas, or crash a node."
 		h.plannedActions = actions.List{actions.EditConfiguration.Described(
 			"Set worker.durability-mode = \"none\" on all workers, which turns the trims off. Keep it until " +
 				"all workers have started with the same snapshot destination, and the logs can be trimmed."),
 			captureAgain[0],
 		}
 	}
-	if len(e.Live.SettingsOf(evidence.SettingSnapshotDestination)) == 0 {
-		found = detectConfigsWithoutInterval(e.Capture)
-	}
-	h.question = "Whether a worker has a snapshot destination and no interval, so that Restate 1.8.2 begins to trim."
 	e.reportHazard(h, upgradeBlockedID, found)
 }
 
-// detectConfigsWithoutInterval finds each restate.toml with a snapshot destination and no interval.
-func detectConfigsWithoutInterval(capture *evidence.Capture) (found detection) {
+// detectRunningWithoutInterval finds the running workers with a snapshot destination and no interval.
+// isForbidden is true if they must not begin to trim.
+func (e *evaluator) detectRunningWithoutInterval() (found detection, isForbidden bool) {
+	for _, f := range e.report.checked.Findings {
+		if f.Rule == lint.RuleNoSnapshotInterval {
+			found.add(f.Pos, "%s", f.Observed)
+		}
+	}
+	data := e.status.Evidence().Durability
+	isForbidden = len(found.observed) > 0 && !data.IsAutomaticTrimOff() && !diagnosis.MayTrimAutomatically(e.status)
+	if lacking := data.WorkersLackingDestination(); isForbidden && len(lacking) > 0 {
+		found.observed[0] += "; another destination or none on " + wording.JoinAnd(lacking)
+	}
+	return found, isForbidden
+}
+
+// detectConfigsWithoutInterval is like detectRunningWithoutInterval, for the configuration files.
+func detectConfigsWithoutInterval(capture *evidence.Capture) (found detection, isForbidden bool) {
 	for _, c := range capture.Configs {
 		hasInterval := c.Has(evidence.SettingSnapshotIntervalTime) || c.Has(evidence.SettingSnapshotIntervalRecords)
 		if c.Has(evidence.SettingSnapshotDestination) && !hasInterval {
 			found.add(c.Pos(evidence.SettingSnapshotDestination), "%s sets no interval", c.Source.Name)
+			trims := c.FormatValue(evidence.SettingDurabilityMode) != string(durability.NoTrimming)
+			isForbidden = isForbidden || trims && settings.HasPeerWithOtherRepository(capture.Configs, c)
 		}
 	}
 	found.missing = missingSettings(capture)
-	return found
+	return found, isForbidden
 }
 
 // detectZeroInterval finds a snapshot-interval of zero. It means "never" from Restate 1.8.2 on, and
@@ -75,7 +89,7 @@ func detectZeroInterval(capture *evidence.Capture) (found detection) {
 	const setting = evidence.SettingSnapshotIntervalTime
 	isZero := func(value string) bool {
 		interval, ok := serverconfig.ParseDuration(value)
-		return value == "0" || ok && interval == 0
+		return ok && interval == 0
 	}
 	for _, c := range capture.Configs {
 		if isZero(c.FormatValue(setting)) {

@@ -86,6 +86,30 @@ func TestTrimHazards_Decisions(t *testing.T) {
 	}
 }
 
+func TestTrimHazards_ReadConfigurationFiles(t *testing.T) {
+	const withDestination = "[worker.snapshots]\ndestination = \"s3://bucket\"\n"
+	for _, row := range []struct {
+		name, first, second string
+		want                Readiness
+	}{
+		{"one destination", withDestination, withDestination, VerdictGo},
+		{"a worker lacks the destination", withDestination, "", VerdictNoGo},
+		{"the other has an interval", withDestination + "snapshot-interval = \"1h\"\n", "", VerdictGo},
+		{"the other does not trim", "[worker]\ndurability-mode = \"none\"\n" + withDestination, "", VerdictGo},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			files := singleNodeFiles("1.8.1")
+			files["n1.toml"] = "cluster-name = \"c\"\nnode-name = \"n1\"\n" + row.first
+			files["n2.toml"] = "cluster-name = \"c\"\nnode-name = \"n2\"\nauto-provision = false\n" + row.second
+			report, err := Evaluate("test", snapshotOf(t, files), nil, Request{To: mustParseTarget(t, "1.8.2")})
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertVerdict(t, report, row.want)
+		})
+	}
+}
+
 func TestPrintable_LongLogIsNeverTrimmed(t *testing.T) {
 	const turnOff, deadlock = `worker.durability-mode = "none"`, "Look for the old disk"
 	removed := given.All(given.SealedOn(1, 2, 5), given.Removed(5))
@@ -98,7 +122,7 @@ func TestPrintable_LongLogIsNeverTrimmed(t *testing.T) {
 		want    Readiness
 		phrases []string
 	}{
-		{"healthy", nil, VerdictGo, []string{turnOff}},
+		{"healthy", nil, VerdictGo, []string{turnOff, "4. Set worker.durability-mode", "5. Restart"}},
 		{"a member was removed", removed, VerdictNoGo, []string{turnOff, deadlock, "Restate's developers"}},
 		{"its segment is trimmed, but still listed", given.All(removed, trimmed), VerdictGo, []string{turnOff}},
 	} {
