@@ -288,13 +288,27 @@ func countDomains(scope Scope, members []Member, limit int) int {
 	if scope == NodeScope {
 		return min(len(members), limit)
 	}
+	return countLocations(scope, members, func(member Member) Location { return member.Location }, limit)
+}
+
+// countLocations returns the number of zones or regions, depending on scope, that the given nodes
+// span. It stops counting at limit.
+func countLocations[Node any](scope Scope, nodes []Node, locationOf func(Node) Location, limit int) int {
 	seen := make([]Location, 0, 8)
-	for i := 0; i < len(members) && len(seen) < limit; i++ {
-		if domain, labelled := members[i].Location.Domain(scope); labelled && !slices.Contains(seen, domain) {
+	for i := 0; i < len(nodes) && len(seen) < limit; i++ {
+		if domain, labelled := locationOf(nodes[i]).Domain(scope); labelled && !slices.Contains(seen, domain) {
 			seen = append(seen, domain)
 		}
 	}
 	return len(seen)
+}
+
+// SpansLocations reports whether the members of nodeset are in as many zones and regions as the
+// replication property requires. It is cheap enough to call for every segment.
+func SpansLocations(nodeset []NodeID, locationOf func(NodeID) Location, replication Replication) bool {
+	zones, regions := int(replication.Zone), int(replication.Region)
+	return countLocations(ZoneScope, nodeset, locationOf, zones) == zones &&
+		countLocations(RegionScope, nodeset, locationOf, regions) == regions
 }
 
 // FormatShortfalls formats each shortfall as a phrase such as "1 of 2 zones".
