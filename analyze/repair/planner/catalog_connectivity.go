@@ -227,7 +227,7 @@ var connectivityActions = []definition{
 	// TurnOffTrims keeps the leaders of partitions from trimming by themselves: see trimsAreOff.
 	{
 		kind: actions.TurnOffTrims, phase: phaseFixConfiguration,
-		isPassive: true, isIndependent: true,
+		isPassive: true, planned: independently,
 	},
 
 	// ConnectLogServers applies to Args.Nodes, whose sequencers may not reach their log servers.
