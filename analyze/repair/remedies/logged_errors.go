@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -97,16 +98,18 @@ func (t *triage) hasProcessorError(id cluster.PartitionID) bool {
 // QuoteServerLog returns a sentence that quotes the logged error line, which must have a Quote,
 // with its file and line.
 func QuoteServerLog(capture *evidence.Capture, line *serverlog.Message) message.Message {
-	quote := message.New(`A server log reports "{}" ({}).`, line.Quote, line.Place())
+	reports := message.Template(` reports ` + wording.If(line.IsPanic, "the panic ") + `"{}" ({}).`)
+	quote := message.New("A server log"+reports, line.Quote, line.Place())
 	if writer := capture.WriterOf(line); writer != 0 {
-		quote = message.New(`The server log of {} reports "{}" ({}).`, writer, line.Quote, line.Place())
+		quote = message.New("The server log of {}"+reports, writer, line.Quote, line.Place())
 	} else if name := line.Process.Name; name != "" {
-		quote = message.New(`The server log of {} reports "{}" ({}).`, name, line.Quote, line.Place())
+		quote = message.New("The server log of {}"+reports, name, line.Quote, line.Place())
 	}
 	switch {
 	case line.Reason == serverlog.ReasonRefusedByStandby:
 		return quote.Append(message.New("That came from a metadata server on standby, which knew no name yet."))
-	case line.Kind == serverlog.FatalError && line.Reason.IsRejectedWrite(), isLostEncoding(line):
+	case line.Kind == serverlog.FatalError && line.Reason.IsRejectedWrite(), isLostEncoding(line),
+		line.IsPanic && !line.IsReasonQuoted, line.Reason == serverlog.ReasonInconsistentStore:
 		return quote.Append(message.New("That means that {}.", string(line.Reason)))
 	}
 	return quote

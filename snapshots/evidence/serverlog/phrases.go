@@ -51,6 +51,12 @@ func (m *Message) Cause() Cause {
 	switch m.Kind {
 	case FatalError:
 		cause.Label = " failed with: "
+		if m.IsPanic { // the panic has a message of its own
+			cause.Phrase = taskPanicked
+			return cause
+		}
+	case Panicked:
+		cause.Label = " panic.payload="
 	case SnapshotFailed:
 		cause.Label = " snapshot failed: "
 	}

@@ -81,6 +81,9 @@ type repetitionKey struct {
 }
 
 func (m *Message) repetitionKey() repetitionKey {
+	if m.Kind == Panicked {
+		return repetitionKey{kind: m.Kind}
+	}
 	return repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.Subject, m.Segments}
 }
 
@@ -256,6 +259,9 @@ type Message struct {
 	IsFounding bool
 	// IsReasonQuoted is true if Reason is in the server's own words, because the error is not known.
 	IsReasonQuoted bool
+	// IsPanic is true if the Reason, the Quote and the position are those of a panic that ended the
+	// process, or may have. [Merge] sets it, in a FatalError or in a final Panicked message.
+	IsPanic bool
 	// Segments is the least number of segments that log ID has had according to the message, or 0
 	// if the message names no segment. AppendWaveFailed and SegmentSealed concern the last of them.
 	Segments uint32
@@ -269,9 +275,9 @@ type Message struct {
 	// reliably set only in the results of [UnresolvedErrors].
 	Quote string
 
-	// rawError is the unmasked text of a ProcessorFailed or a SnapshotFailed, or the zero value.
-	// Masking is slow, and a log can contain millions of failures, so UnresolvedErrors computes the
-	// Quote only for the few that it returns.
+	// rawError is the unmasked text of a ProcessorFailed, a SnapshotFailed or a Panicked, or the zero
+	// value. Masking is slow, and a log can contain millions of failures, so UnresolvedErrors computes
+	// the Quote only for the few that it returns.
 	//
 	// The text may contain secrets. It is stored behind a handle so that formatting a Message, even
 	// with %+v, cannot print it, and so that the retries of one error share a single copy.

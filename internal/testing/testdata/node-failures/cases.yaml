@@ -173,3 +173,9 @@
 - run: check unreachable-node-while-all-serve.tar.gz
   exit: [3]
   json: {captures.0.health.service: degraded}
+
+# Restate 1.8.1: N2 has an older copy of its disk, and its metadata server panics at every start.
+- run: check node-panics-at-every-start.tar.gz
+  exit: [0]
+  says: ['1\. Fix the error with which N2 exited', 'reports the panic "to_commit 67 is out of range']
+  never: ['1\. Start N2']
