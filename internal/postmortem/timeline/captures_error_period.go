@@ -200,7 +200,8 @@ func (h *historian) followErrors(now *observation, changes []Event) (current cur
 	if now.canEnd() {
 		for fingerprint, period := range lists.SortedEntries(h.open) {
 			events = append(events, period.addSealedSegments(h.step(period.last, now))...)
-			if !isPresent[fingerprint] {
+			mayPersist := period.isAboutService && now.isExportDuring(period.last)
+			if !isPresent[fingerprint] && !mayPersist {
 				events = append(events, h.end(period, now, changes)...)
 			}
 		}

@@ -59,6 +59,13 @@ func (o *observation) canEnd() bool {
 	return o.isChecked() && (!o.continuity.IsOlder() || o.lagsInLogs)
 }
 
+// isExportDuring reports whether o is an export that was taken while the capture script was writing
+// other. The script may have seen an outage after that export, so o does not show its end.
+func (o *observation) isExportDuring(other *observation) bool {
+	isScripted := other.Snapshot.Origin.HasCaptureRecord && other.taken.isBounded()
+	return isScripted && !o.state.HasLiveState() && o.taken.isWithin(other.taken)
+}
+
 // showsLessThan reports whether o is an export, and other a full capture.
 func (o *observation) showsLessThan(other *observation) bool {
 	return !o.state.HasLiveState() && other.state.HasLiveState()

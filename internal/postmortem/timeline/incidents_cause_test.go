@@ -126,3 +126,44 @@ func TestTimeline_ServerLogsKeepTheStoreAsACause(t *testing.T) {
 		t.Error("no recording shows a fault of the metadata store")
 	}
 }
+
+// The main thread panics, so the process exits without a fatal error.
+func TestCause_PanicEndsTheLogOfACrashedProcess(t *testing.T) {
+	const panicked = `20 ERROR tracing_panic: A panic occurred panic.payload="index 7 is too high"`
+	for name, test := range map[string]struct {
+		lines []string
+		want  serverlog.Reason
+	}{
+		"the last line":      {[]string{panicked}, "panic 'index 7 is too high'"},
+		"the process ran on": {[]string{panicked, "30 INFO restate_worker: Rebalancing the memory budget"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tl := timeline.New(readLog(t, slices.Concat([]string{becameLeaderLine}, test.lines, []string{
+				"40 INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n1",
+				"41 INFO restate_node: My Node ID is N1:2 node_name=n1 cluster_name=c", "45" + reelectedLine,
+			})...))
+			if got := tl.Nodes[0].Downtimes[0].Reason; got != test.want {
+				t.Errorf("Reason = %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+// Later exits of N2 fill the list of events, but the stop of the node behind the outage stays in it.
+func TestListedEvents_KeepTheNodeThatEndedAnOutage(t *testing.T) {
+	logs := parseAll(t, testincident.ReadFiles(t, testpath.Captures("history/outages/outage-long-after-stop.tar.zst")))
+	tl := timeline.New(serverlog.Merge(logs))
+	for i := range 30 {
+		at := tl.To + timeline.Time(i)*serverlog.Minute
+		tl.Events = append(tl.Events, timeline.Event{Time: at, LastTime: at, Node: 2, Kind: string(timeline.Exited)})
+	}
+	var got []string
+	for _, e := range tl.ListedEvents() {
+		if e.IsKey && e.Node == 4 {
+			got = append(got, e.Description)
+		}
+	}
+	if want := []string{"shut down on request", "started"}; !slices.Equal(got, want) {
+		t.Errorf("the key events of N4 are %q, want %q", got, want)
+	}
+}

@@ -3,7 +3,6 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
@@ -225,6 +224,10 @@ func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 	i.symptom = i.Title
 	if i.logged != nil {
 		causes = slices.Insert(causes, 0, t.describeCause(i.logged, suspects))
+		if names := lists.SortedUnion(nodeFailures(i.logged.awaited).names()); len(names) > 0 {
+			causes = append(causes, "The outage ended after "+wording.JoinAnd(names)+" returned")
+			i.Nodes = lists.SortedUnion(i.Nodes, lists.Map(i.logged.awaited, func(d Downtime) cluster.NodeID { return d.node }))
+		}
 		i.symptom = subject + wording.Plural(count, " was", " were") + " unavailable"
 	} else if len(i.Nodes) > 0 {
 		labels := t.capturedLabels(i, i.Nodes)
@@ -244,7 +247,7 @@ func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 		causes = append(causes, store.Title)
 	}
 	if len(causes) > 0 {
-		cause := strings.Join(causes, ". ")
+		cause := wording.JoinNonEmpty(". ", causes...)
 		i.Title, i.why = wording.JoinNonEmpty(": ", subject, cause), cause+"."
 	} else if lists.All(i.errors, func(p *ErrorPeriod) bool { return p.lacksCause }) {
 		i.Title, i.why = i.Title+". The cause is unknown", "The cause is unknown."

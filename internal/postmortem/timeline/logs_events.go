@@ -256,7 +256,7 @@ type episodeKey struct {
 }
 
 func episodeKeyOf(entry message) (episodeKey, Interval) {
-	key := episodeKey{Kind: entry.Kind, reason: entry.Reason}
+	key := episodeKey{Kind: entry.Kind, reason: entry.shownReason()}
 	switch node := cmp.Or(entry.Peer.ID, entry.Process.Node.ID); {
 	case entry.Kind == serverlog.ServiceUnreachable:
 		key.name = "service at " + entry.Subject

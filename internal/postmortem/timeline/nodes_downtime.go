@@ -48,13 +48,22 @@ func (d *Downtime) beginning() Window {
 // recordReason takes the reason of d from the given message, unless d already has one.
 func (d *Downtime) recordReason(exit message) {
 	if d.Reason == "" {
-		d.Reason, d.QuotedFrom = exit.Reason, exit.quotedFrom()
+		d.Reason, d.QuotedFrom = exit.shownReason(), exit.quotedFrom()
 	}
 }
 
-// quotedFrom returns the file and the line of m if its reason is a quote, and otherwise "".
+// shownReason returns the reason of m for a report. A panic is quoted even if its reason is known.
+func (m message) shownReason() serverlog.Reason {
+	if !m.IsPanic {
+		return m.Reason
+	}
+	meaning := wording.If(!m.IsReasonQuoted, ", which means that "+string(m.Reason))
+	return serverlog.Reason("panic '" + m.Quote + "'" + meaning)
+}
+
+// quotedFrom returns the file and the line of m if shownReason has a quote, and otherwise "".
 func (m message) quotedFrom() string {
-	if !m.IsReasonQuoted || m.Reason == "" {
+	if !m.IsReasonQuoted && !m.IsPanic || m.Reason == "" {
 		return ""
 	}
 	return m.Place()
@@ -169,19 +178,21 @@ func (ns *nodeStates) mayFollowOwnPause(died message, observer, peer *nodeHistor
 	return countNodePairs(declarations) < 2 || ns.hasLostMostPeers(observer, died.Time)
 }
 
-// disconnectedBefore returns the time at which a connection to n broke, shortly before the gossip
-// from n stopped. It returns 0 if no connection broke. died is a peer's PeerDead message about n,
-// which states the gossip age: the time since the last gossip.
+// disconnectedBefore returns the time at which a connection to n broke, about when the gossip from n
+// stopped. It returns 0 if no connection broke. died is a peer's PeerDead message about n, which
+// states the gossip age: the time since the last gossip.
 //
-// For a high gossip age it searches further back. The age counts the observer's ticks, which fall
-// behind on a busy host: with Restate 1.8.1, an age of 45 s was logged 65 s after a crash.
+// For a high gossip age it searches a longer time. The age counts the observer's ticks, which fall
+// behind on a busy host: with Restate 1.8.1, an age of 45 s was logged 65 s after a crash. If they
+// do not fall behind, the connection breaks just after the last gossip.
 func (n *nodeHistory) disconnectedBefore(died message) Time {
 	lastGossip := died.Time - died.Duration
-	since := lastGossip - second
+	since, until := lastGossip-second, lastGossip
 	if died.Duration > pausedDetection {
 		since = min(since, max(lastGossip-died.Duration, n.lastWorkBefore(lastGossip)))
+		until += second
 	}
-	disconnects := startingBetween(n.peerMessages[serverlog.PeerDisconnected], since, lastGossip)
+	disconnects := startingBetween(n.peerMessages[serverlog.PeerDisconnected], since, until)
 	if len(disconnects) > 0 {
 		return disconnects[0].Time
 	}
@@ -198,6 +209,7 @@ func (ns *nodeStates) collectDowntimes() (all []Downtime) {
 		}
 		for i := range n.Downtimes {
 			n.Downtimes[i].node, n.Downtimes[i].name = n.ID, n.labelAt(n.Downtimes[i].From)
+			n.explainByFinalPanic(&n.Downtimes[i])
 			if ns.isOnlyLateGossip(n, &n.Downtimes[i]) {
 				n.Downtimes[i].Cause = Slow
 			}
@@ -206,6 +218,20 @@ func (ns *nodeStates) collectDowntimes() (all []Downtime) {
 	}
 	slices.SortStableFunc(all, compareStartTimes)
 	return all
+}
+
+// explainByFinalPanic gives the downtime d of n a reason, if a process crashed or failed to start in
+// it, and the log of that process ends with a panic.
+func (n *nodeHistory) explainByFinalPanic(d *Downtime) {
+	since := cmp.Or(d.lastAlive, d.From) - timeTolerance
+	if d.Cause != Crashed {
+		since = cmp.Or(d.FirstFailedStart, d.end())
+	}
+	for _, m := range firstMessagesBetween(n.ownMessages[serverlog.Panicked], since, d.end()) {
+		if m.IsPanic {
+			d.recordReason(m)
+		}
+	}
 }
 
 // recordExit begins a downtime of n with the shutdown or the fatal error that it logged in entry.

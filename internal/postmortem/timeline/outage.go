@@ -115,6 +115,7 @@ type loggedOutage struct {
 	parts     outage     // the unavailable partitions; empty if the logs mention none
 	stoppages []stoppage // empty if only the leaders show the outage
 	causes    []Downtime // the downtimes that began the outage, in order
+	awaited   []Downtime // the result of Timeline.findAwaited
 }
 
 // isTotal reports whether no node worked at some time of the outage. o may be nil.
@@ -160,7 +161,7 @@ func (o *loggedOutage) followedBy(next *loggedOutage) *loggedOutage {
 		return cmp.Or(o, next)
 	}
 	joined := *o
-	joined.To, joined.endsBy = next.To, next.endsBy
+	joined.To, joined.endsBy, joined.awaited = next.To, next.endsBy, next.awaited
 	joined.parts, joined.stoppages = slices.Concat(o.parts, next.parts), slices.Concat(o.stoppages, next.stoppages)
 	return &joined
 }
@@ -220,7 +221,39 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 		o.causes = failures
 	}
 	slices.SortStableFunc(o.causes, compareStartTimes)
+	o.awaited = t.findAwaited(o)
 	return o
+}
+
+// findAwaited returns the downtimes of the last nodes that returned before the outage o ended, if it
+// ended soon after. Such a node may have failed long before, and done no harm until a seal or a
+// quorum needed it. The result is empty if one of these nodes began the outage, or if the outage is
+// so short that a change of leader explains its end.
+func (t *Timeline) findAwaited(o *loggedOutage) []Downtime {
+	if o.To == 0 || o.length() < minNotableOutage {
+		return nil
+	}
+	var last Time
+	returned := lists.Filter(t.logged.downtimes[:countBefore(t.logged.downtimes, o.To)], func(d Downtime) bool {
+		isSoonAfter := d.To <= o.To+second && o.To <= max(d.To, d.ReadyTime)+maxRecoveryTime
+		return d.To > o.From+timeTolerance && isSoonAfter && !d.mayBeLateGossip()
+	})
+	for _, d := range returned {
+		last = max(last, d.To)
+	}
+	returned = lists.Filter(returned, func(d Downtime) bool { return d.To >= last-timeTolerance })
+	if slices.ContainsFunc(returned, func(d Downtime) bool { return nodeFailures(o.causes).hasNode(d.name) }) {
+		return nil
+	}
+	return returned
+}
+
+// awaits reports whether e, a result of mergeSimultaneous, is the beginning or the end of one of
+// o.awaited. o may be nil.
+func (o *loggedOutage) awaits(e *Event) bool {
+	return o != nil && slices.ContainsFunc(o.awaited, func(d Downtime) bool {
+		return slices.Contains(e.nodes, d.node) && min((e.Time-d.From).Abs(), (e.Time-d.To).Abs()) <= timeTolerance
+	})
 }
 
 // incidentOf converts a logged outage to an Incident. Where the logs do not show its beginning or

@@ -89,7 +89,7 @@ func (h *historian) followOutage(now *observation, current currentErrors) {
 	last := open[len(open)-1]
 	areErrorsOver := len(last.errors) > 0 && lists.All(last.errors, (*ErrorPeriod).HasEnded)
 	isRepairExported := areErrorsOver && !now.state.IsServiceObserved()
-	if !now.rulesOutOutageOf(last.last) && !isRepairExported {
+	if !now.rulesOutOutageOf(last.last) && !isRepairExported || now.isExportDuring(last.last) {
 		return
 	}
 	last.resolve(now)
@@ -257,9 +257,13 @@ func (h *historian) followRisk(
 }
 
 // resolve marks the incident as Resolved. Its end lies between the last capture that showed it and
-// the given observation.
+// the given observation. If the two overlap, or their clocks disagree, the latest possible end is
+// still not before the latest possible beginning.
 func (i *Incident) resolve(now *observation) {
 	i.Ending, i.Ended = Resolved, pair{i.last, now}.findingsWindow()
+	if i.Ended.Latest != 0 {
+		i.Ended.Latest = max(i.Ended.Latest, i.Began.Latest)
+	}
 	i.releaseCapture()
 }
 

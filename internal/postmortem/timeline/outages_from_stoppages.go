@@ -59,10 +59,13 @@ func (cv *clusterView) findStoppages(capturedPartitions int) (stoppages []stoppa
 // findTotalIsolations returns the stoppages in which no running node could reach another. An
 // isolation does not prove that a node did not work, because gossip can fail while requests
 // succeed, as with clock skew. So such a stoppage also requires a failed write.
+//
+// Even an excerpt of the logs mentions all nodes then, because an isolated node declares each of its
+// peers dead.
 func (cv *clusterView) findTotalIsolations() (stoppages []stoppage) {
 	var lastEnd Time
 	for _, d := range cv.downtimes {
-		if d.Cause != Isolated || d.From <= lastEnd || !cv.areAllNodesNamed {
+		if d.Cause != Isolated || d.From <= lastEnd {
 			continue
 		}
 		c := cv.takeIsolationCensus(d.From)
@@ -87,6 +90,11 @@ func (cv *clusterView) takeIsolationCensus(at Time) census {
 		if isolation := cv.node(id).isolationFrom(running-1, at); isolation != nil {
 			c.down[id], c.causes = isolation.end(), append(c.causes, *isolation)
 		}
+	}
+	// A single node without a log is isolated too, if no other node could reach it.
+	rest := lists.Filter(c.nodes, func(id cluster.NodeID) bool { return c.down[id] == 0 })
+	if len(rest) == 1 && !cv.node(rest[0]).HasLog {
+		c.down[rest[0]] = endOfTime
 	}
 	slices.SortStableFunc(c.causes, compareStartTimes)
 	return c

@@ -172,6 +172,8 @@ func TestFindStoppages_AllNodesInAnExcerpt_Decisions(t *testing.T) {
 		paused = "40 lags 30s; 41 is N1:2|40 lags 30s; 41 is N2:1|40 lags 30s; 41 is N3:1"
 		cut    = "1 is N1:2; 11 dead N2:1; 11 dead N3:1; 20 line|1 is N2:1; 11 dead N1:2; 11 dead N3:1; 20 line|" +
 			"1 is N3:1; 11 dead N1:2; 11 dead N2:1; 20 line"
+		oneCut = "1 is N1:2; 11 dead N2:1; 11 dead N3:1; 21 fails; 30 alive N2:1; 30 alive N3:1"
+		twoCut = oneCut + "|1 is N2:1; 11 dead N1:2; 11 dead N3:1; 30 alive N1:2; 30 alive N3:1"
 	)
 	for _, test := range []struct {
 		name, scripts string
@@ -188,7 +190,10 @@ func TestFindStoppages_AllNodesInAnExcerpt_Decisions(t *testing.T) {
 		{"all are isolated", cut + "; 21 fails", ids{1, 2, 3}, "9-"},
 		{"no write fails", cut, ids{1, 2, 3}, ""},
 		{"a fourth node is not isolated", cut + "; 21 fails", ids{1, 2, 3, 4}, ""},
-		{"nothing shows that the isolated nodes are all", cut + "; 21 fails", nil, ""},
+		{"only the isolated nodes name each other", cut + "; 21 fails", nil, "9-"},
+		{"two of three isolated nodes have a log", twoCut, nil, "10-30"},
+		{"the third has a log without an isolation", twoCut + "|1 is N3:1; 20 line; 30 line", nil, ""},
+		{"one isolated node has a log", oneCut, nil, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var rosters []roster

@@ -98,8 +98,9 @@ func (t *Timeline) mergeSimultaneous(same []Event) Event {
 // events are not details, it marks all of these.
 //
 // Otherwise it marks events up to that limit, in this order: the newest removals of nodes, the
-// newest gaps, the events of the worst incidents, and the newest alarming events. If there is no
-// incident beyond brief outages, it continues with the newest events that are not routine.
+// newest gaps, the events of the worst incidents and of the nodes whose return ended them, and the
+// newest alarming events. If there is no incident beyond brief outages, it continues with the newest
+// events that are not routine.
 func (t *Timeline) markKeyEvents(events []Event) {
 	room := maxKeyEvents
 	mark := func(order iter.Seq2[int, Event], matches func(*Event) bool) {
@@ -120,13 +121,18 @@ func (t *Timeline) markKeyEvents(events []Event) {
 	}
 	notable := t.notableIncidents()
 	hasTable := len(notable) > 1
-	for _, incident := range t.Incidents[:min(max(1, len(notable)), len(t.Incidents), maxIncidentRows)] {
+	shown := t.Incidents[:min(max(1, len(notable)), len(t.Incidents), maxIncidentRows)]
+	isAwaited := func(e *Event) bool {
+		return slices.ContainsFunc(shown, func(i *Incident) bool { return i.logged.awaits(e) })
+	}
+	for _, incident := range shown {
 		belongs := func(e *Event) bool {
 			isRedundant := hasTable && e.repeatsTable()
 			return !isRedundant && incident.includes(e)
 		}
 		// A long incident may have more events than fit, so its start and its end come first.
 		mark(slices.All(events), func(e *Event) bool { return belongs(e) && e.isTurningPoint() })
+		mark(slices.All(events), isAwaited)
 		mark(slices.All(events), belongs)
 	}
 	mark(slices.Backward(events), (*Event).isAlarming)
@@ -175,7 +181,7 @@ func (e *Event) isRoutine() bool {
 // incident. It may be the only sign of an incident if the input lacks captures or the logs of the
 // leaders.
 func (e *Event) isAlarming() bool {
-	kinds := []string{kindLogTrimmed, kindDiskLost, kindWritesRejected, kindStartFailed, kindRemoved}
+	kinds := []string{kindLogTrimmed, kindDiskLost, kindWritesRejected, kindStartFailed, kindRemoved, string(Exited)}
 	return e.hasLostQuorum || slices.Contains(kinds, e.Kind)
 }
 

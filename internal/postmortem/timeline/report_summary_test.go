@@ -193,6 +193,40 @@ func TestDescribeLength_LowerBoundIsOneNumber(t *testing.T) {
 	}
 }
 
+// The outage lasts from second 100 to 200, unless a row has another end.
+func TestFindAwaited_Decisions(t *testing.T) {
+	down := func(name string, from, to Time, cause Cause) Downtime {
+		return Downtime{Interval: Interval{From: from * second, To: to * second}, Cause: cause, name: name}
+	}
+	for name, test := range map[string]struct {
+		downtimes []Downtime
+		end       Time
+		want      string
+	}{
+		"it stopped long before":      {[]Downtime{down("a", 1, 195, Stopped)}, 200, "[a]"},
+		"it failed during the outage": {[]Downtime{down("a", 150, 195, Crashed)}, 200, "[a]"},
+		"it returned long before":     {[]Downtime{down("a", 1, 150, Stopped)}, 200, "[]"},
+		"it returned afterwards":      {[]Downtime{down("a", 1, 205, Stopped)}, 200, "[]"},
+		"it did not return":           {[]Downtime{down("a", 1, 0, Stopped)}, 200, "[]"},
+		"its return began the outage": {[]Downtime{down("a", 1, 101, Stopped)}, 110, "[]"},
+		"its gossip was only late":    {[]Downtime{down("a", 1, 195, Slow)}, 200, "[]"},
+		"the outage is brief":         {[]Downtime{down("a", 1, 104, Stopped)}, 104, "[]"},
+		"the outage is ongoing":       {[]Downtime{down("a", 1, 195, Stopped)}, 0, "[]"},
+		"the trigger returned last":   {[]Downtime{down("a", 1, 185, Stopped), down("b", 100, 195, Crashed)}, 200, "[]"},
+		"the trigger returned first":  {[]Downtime{down("a", 1, 195, Stopped), down("b", 100, 185, Crashed)}, 200, "[a]"},
+		"two returned together":       {[]Downtime{down("a", 1, 195, Stopped), down("b", 9, 194, Crashed)}, 200, "[a b]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			timeline := withOutages()
+			timeline.logged.downtimes = test.downtimes
+			o := timeline.newLoggedOutage(Interval{From: 100 * second, To: test.end * second}, nil)
+			if got := fmt.Sprint(nodeFailures(o.awaited).names()); got != test.want {
+				t.Errorf("findAwaited() = %s, want %s", got, test.want)
+			}
+		})
+	}
+}
+
 // The outage begins at minute 10.
 func TestDescribeCause_BlamesOnlyWhatHappenedAtItsStart(t *testing.T) {
 	for offset, want := range map[Time]bool{
@@ -200,7 +234,7 @@ func TestDescribeCause_BlamesOnlyWhatHappenedAtItsStart(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint("offset ", time.Duration(offset)), func(t *testing.T) {
 			timeline := withOutages(Interval{From: 10 * minute, To: 20 * minute})
-			failure := Interval{From: 10*minute + offset, To: 20 * minute}
+			failure := Interval{From: 10*minute + offset, To: 21 * minute}
 			timeline.logged.downtimes = []Downtime{{Interval: failure, Cause: Crashed, name: "n7"}}
 			timeline.MetadataQuorumLosses = []Interval{failure}
 			timeline.Events = []Event{{Kind: string(Crashed), Time: failure.From}}

@@ -1364,3 +1364,46 @@
   edit: [{files: nodes_config.json, replace: '"modified_at": 663079', with: '"modified_at": 663080'}]
   exit: [0]
   never: ['OLDER METADATA', '(?i)restore', 'rewound', 'writes may be lost']
+
+# An upgrade from 1.7.12 to 1.8.1. A partition panics on a delayed call, which makes the runtime panic, and then both servers exit.
+- run: timeline outages/delayed-call-crashes-two-nodes.tar.zst
+  exit: [0]
+  says: ['n2 exited: panic .Invocation have started., which means that a delayed call[^(]*\(\S*n2\.log:148\)']
+  never: ['must not panic', 'runtime panicked']
+
+# N4 stopped 17 s before an outage, which began with a seal that needed N4. It had left for good before the later outages.
+- run: timeline outages/outage-long-after-stop.tar.zst
+  exit: [0]
+  says: ['failed append\. The outage ended after kiwi-ledger-4 returned']
+  never: ['request\. The outage ended after']
+  json:
+    'incidents.0.nodes': [N4]
+
+# No pod reached another from 06:44:30 to 06:45:35. The logs include no start.
+- run: timeline outages/all-nodes-isolated-in-excerpt
+  exit: [0]
+  says: ['OUTAGE from 06:44:30', 'N1, N2 and N3 were isolated']
+  never: ['change of leader']
+
+# Two of those logs leave the third node no peer.
+- run: timeline outages/all-nodes-isolated-in-excerpt/restate-0.log.gz outages/all-nodes-isolated-in-excerpt/restate-1.log.gz
+  exit: [0]
+  says: ['OUTAGE from 06:44:30']
+  never: ['change of leader']
+
+# One of them does not show whether the other two nodes reached each other.
+- run: timeline outages/all-nodes-isolated-in-excerpt/restate-0.log.gz
+  exit: [0]
+  says: ['Unknown: ']
+  never: ['OUTAGE']
+
+# restate-0 died at 02:53:15, while restate-1 restarted. Its connections broke 0.1 s after its last gossip.
+- run: timeline outages/crash-during-restart-of-peer.tar.zst
+  exit: [0]
+  says: ['unavailable since 02:53:13', '02:53:15 restate-0 crashed']
+  never: ['received no gossip']
+
+# A single node served again from about 12:03:08. An export succeeded at 12:03:04, while a capture recorded the outage.
+- run: timeline outages/export-during-a-capture.tar.zst
+  exit: [0]
+  says: ['began by 12:03:06 ended between 12:02:57 and 12:03:39', '12:02:57 to 12:03:39 error ended']
