@@ -403,8 +403,8 @@ X/twice: occurs more than once in the archive: the last occurrence is used`, "X"
 func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 	tree := newTestFS(map[string][]byte{"x": []byte("\xfd7zXZ\x00..."), "y": []byte("BZh91AY&SY"), "text": []byte("hello")})
 	for name, want := range map[string]string{
-		"x": "compressed with xz, which is not supported: extract the file first",
-		"y": "compressed with bzip2, which is not supported: extract the file first", "text": "not an archive",
+		"x": "compressed with xz, which is not supported: extract it, and move it away",
+		"y": "compressed with bzip2, which is not supported: extract it, and move it away", "text": "not an archive",
 	} {
 		if _, _, err := tree.OpenArchive(name); err == nil || err.Error() != want {
 			t.Errorf("OpenArchive(%q) error = %v, want %q", name, err, want)

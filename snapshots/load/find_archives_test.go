@@ -239,7 +239,7 @@ func TestFind_ReportsUnusableArchives(t *testing.T) {
 				"text/...: neither a directory nor an archive",
 				"text/x: neither a directory nor an archive",
 				"c/doc/...: neither a directory nor an archive",
-				"x.xz: compressed with xz, which is not supported: extract the file first",
+				"x.xz: compressed with xz, which is not supported: extract it, and move it away",
 				"a.zip: contains no Restate metadata" + exportHintOfFind,
 				"e.tar/none: file does not exist",
 				"e.tar/doc/...: neither a directory nor an archive",
