@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -222,9 +223,16 @@ func TestCaptureScript_MasksRejectedValuesWithEverySed(t *testing.T) {
 				"\nc | 1" + source + "\n" + next,
 			"wrong TOML, newest line first": "invalid string\n  |  ^\n" + next + source + "\n  |\n" + loading + position + "\n",
 			"wrong TOML without its error":  source + "\n  |  ^\n" + far + "  |  ^\n" + source + "\n",
-			"cut in a crash loop":           "«den|»\n" + strings.Repeat("[RT0002] "+loading+wrongTOML, 2),
-			"last line":                     next + compact,
-			"cut in a value":                "«den hidden|»\n«hidden|»\n" + compact + next,
+			"colours in any spelling": strings.Join(lists.Map([]string{"#033", "^[", "", `\x1b`, `\\u001b`, "␛", "<0x1b>"},
+				func(escape string) string {
+					return compact + "«hiddenINFO[hidden]m|»\n" + strings.ReplaceAll("\x1b[32mINFO\x1b[0m k\n  kept\n", "\x1b", escape)
+				}), ""),
+			"no level":             compact + "«" + at + " restate_1 hidden|»\n" + at + " restate_node::init: Starting\n",
+			"level in a table":     compact + "«hidden|»\nn1,INFO,Starting\n",
+			"value with 500 lines": compact + strings.Repeat("«hidden|»\n", 500) + next,
+			"cut in a crash loop":  "«den|»\n" + strings.Repeat("[RT0002] "+loading+wrongTOML, 2),
+			"last line":            next + compact,
+			"cut in a value":       "«den hidden|»\n«hidden|»\n" + compact + next,
 		} {
 			t.Run(sed+"/"+name, func(t *testing.T) {
 				masks := regexp.MustCompile(`«([^»]*)\|([^»]*)»`)
