@@ -54,20 +54,31 @@ func compressAsNamed(name string, dest io.Writer, produce func(io.Writer) error)
 	return cmp.Or(produce(w), w.Flush())
 }
 
-// checkOutputs returns an error if an output would modify an input, would replace other evidence than
-// an earlier copy, or has no directory.
+// checkOutputs returns an error if an output would modify an input, would replace anything but an
+// earlier copy, or has no directory.
 func (run redactRun) checkOutputs() error {
 	var errs *multierror.Error
 	for _, name := range lists.Without([]string{run.namesFile, run.output}, []string{""}) {
 		if err := checkOutsideCaptures(run.inputs, name); err != nil {
 			errs = multierror.Append(errs, err)
-		} else if err := checkNotEvidence(name); err != nil && !load.IsRedacted(name) {
+		} else if err := checkHasNoContent(name); err != nil && !load.IsRedacted(name) {
 			errs = multierror.Append(errs, err)
 		} else if _, err := os.Stat(filepath.Dir(name)); err != nil {
 			errs = multierror.Append(errs, fileError(name, err))
 		}
 	}
 	return errs.ErrorOrNil()
+}
+
+// checkHasNoContent returns a usage error if name is a regular file that is not empty, such as the key
+// to an earlier copy, or if checkNotEvidence rejects it.
+func checkHasNoContent(name string) error {
+	err := checkNotEvidence(name)
+	if info, statErr := os.Stat(name); err == nil && statErr == nil && info.Mode().IsRegular() && info.Size() > 0 {
+		return usageErrorf("%s is not a redacted copy, and is not overwritten; choose another name for the output",
+			displayName(name))
+	}
+	return err
 }
 
 // write writes the originals of the pseudonyms and the finished archive, and prints the summary. It

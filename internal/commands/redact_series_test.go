@@ -439,3 +439,56 @@ func TestRedact_TellsBackupsFromNodesAndOmitsHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestRedact_CopiesOrNamesWhatLiesBesideLogs(t *testing.T) {
+	const settings = "cluster-name = 'acme'\nroles = ['wroker']\n"
+	const compose = "services:\n  acme:\n    image: restatedev/restate:1.8.1\n    volumes: [./conf/acme.toml:/a.toml]\n" +
+		"    environment: [RESTATE_CONFIG=/a.toml]\n"
+	exports := historyExports(t)
+	logs := splitLogs(t)("in/acme-%d.log")
+	series := exports("in/acme-2026-12-01", "in/acme-2026-12-02")
+	file := func(name, content string) incident { return incident{name: []byte(content)} }
+	for name, test := range map[string]struct {
+		files          incident
+		paths, leftOut string
+	}{
+		"settings":            {files: logs.with(file("in/restate.toml", settings))},
+		"settings of two":     {files: logs.with(file("in/acme.toml", "cluster-name = 'acme'\n"), file("in/b.toml", settings))},
+		"Compose and a mount": {files: logs.with(file("in/compose.yml", compose), file("in/conf/acme.toml", settings))},
+
+		"settings in a subfolder": {files: logs.with(exports("in/meta"), file("in/config/a.toml", settings)), leftOut: "in/config/a.toml"},
+		"settings above a series": {files: series.with(file("in/restate.toml", settings)), leftOut: "in/restate.toml"},
+		"those settings, named":   {files: series.with(file("in/restate.toml", settings)), paths: "in in/restate.toml"},
+		"a table":                 {files: logs.with(file("in/sql-logs.json", "[]")), leftOut: "in/sql-logs.json"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.files.enter(t)
+			shared, summary := checkSameStory(t, strings.Fields(cmp.Or(test.paths, "in"))...)
+			var leftOut []string
+			for _, match := range regexp.MustCompile(`(\S+): left out`).FindAllStringSubmatch(summary, -1) {
+				leftOut = append(leftOut, filepath.ToSlash(match[1]))
+			}
+			if got := strings.Join(leftOut, " "); got != test.leftOut {
+				t.Errorf("redact names %q as left out, want %q:\n%s", got, test.leftOut, summary)
+			}
+			if test.leftOut == "" {
+				expectRun(t, []string{"check", "--format", "line", shared + "/..."}, 1, "setting-unusable")
+			}
+		})
+	}
+}
+
+func TestRedact_ReplacesOnlyAnEarlierCopy(t *testing.T) {
+	historyExports(t)("in").with(incident{"empty": nil, "notes.txt": []byte("keep\n")}).enter(t)
+	expectRun(t, strings.Fields("redact --names key -o copy.tar in"), 0)
+	for _, name := range []string{"key", "notes.txt"} {
+		want := readFile(t, name)
+		expectRun(t, []string{"redact", "-o", name, "in"}, 2, "is not a redacted copy")
+		if readFile(t, name) != want {
+			t.Errorf("%s was overwritten", name)
+		}
+	}
+	for _, name := range []string{"copy.tar", "empty", os.DevNull} {
+		expectRun(t, []string{"redact", "-o", name, "in"}, 0)
+	}
+}

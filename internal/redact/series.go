@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"net"
+	"path/filepath"
 	"slices"
 
 	"restate-lint/snapshots/base/lists"
@@ -28,6 +29,7 @@ type Series struct {
 	keep     []string
 	names    *pseudonymizer
 	logs     []load.LogFile
+	settings Capture // see AddSettings
 }
 
 // NewSeries returns an empty series. The arguments are those of New.
@@ -60,6 +62,34 @@ func (s *Series) Learn(capture *evidence.Capture) {
 	(&rewriter{pseudonymizer: s.names}).learnContainers(capture.Configs)
 }
 
+// AddSettings redacts the server configurations of one folder, as load.Find returns them, and returns
+// the paths of the files that it has copied. It leaves out what it cannot read or verify. Call it
+// after AddLog.
+//
+// The copies lie at the top of the archive, and have no notice. As in the original folder, check
+// therefore reads them, and a timeline does not.
+func (s *Series) AddSettings(settings []load.CaptureRef) (copied []string) {
+	for _, original := range settings {
+		if capture, err := load.Read(original); err == nil {
+			s.Learn(capture)
+		}
+	}
+	for _, original := range settings {
+		files, _, _ := load.Extract(original) // with mounted files; redactCapture meets the same error
+		if redacted, _ := s.redactCapture(original); redacted != nil {
+			s.settings.OmittedFields += redacted.OmittedFields
+			s.settings.Files = append(s.settings.Files, lists.Filter(redacted.Files, func(f load.File) bool {
+				hasSameName := func(other load.File) bool { return other.Name == f.Name }
+				return f.Name != load.RedactionNoticeFile && !slices.ContainsFunc(s.settings.Files, hasSameName)
+			})...)
+			for _, file := range files {
+				copied = append(copied, filepath.Join(filepath.Dir(original.DisplayPath()), file.Name))
+			}
+		}
+	}
+	return copied
+}
+
 var (
 	// failedExport takes the place of a capture that cannot be read.
 	failedExport = []load.File{{Name: "bifrost_config.json"}, {Name: "nodes_config.json"}}
@@ -76,9 +106,9 @@ var (
 func (s *Series) Write(
 	w io.Writer, captures []load.CaptureRef, unreadable []string, progress func(done int),
 ) (Summary, error) {
-	summary := Summary{HasSameSteps: true, Originals: s.names.originals}
+	summary := Summary{HasSameSteps: true, OmittedFields: s.settings.OmittedFields, Originals: s.names.originals}
 	archive := tar.NewWriter(w)
-	if err := addToTar(archive, "", load.SeriesNotice(s.producer)); err != nil {
+	if err := addToTar(archive, "", append(s.settings.Files, load.SeriesNotice(s.producer))...); err != nil {
 		return summary, err
 	}
 	// A timeline orders undated captures by their arguments, and the copy has only one.

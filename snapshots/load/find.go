@@ -42,6 +42,9 @@ type Loader struct {
 	// OnLog, if not nil, receives each file with server logs that Collect finds, together with those
 	// logs. Collect then neither keeps nor returns them.
 	OnLog func(LogFile, []*serverlog.Log)
+	// OnUnused, if not nil, receives the path of each input that Collect finds outside all captures and
+	// does not read, such as a server configuration. path begins with the argument as the user gave it.
+	OnUnused func(path string)
 	// OnTestdata, if not nil, is called for each directory named testdata that a search skips,
 	// possibly more than once. dir begins with the path argument as the user gave it.
 	OnTestdata func(dir string)
