@@ -56,6 +56,9 @@ func quoteClause(text string) string {
 	return strings.Clone(strings.TrimRight(clause, " .:[{"))
 }
 
+// MaskSecrets returns a line of unknown text, with everything masked that may be secret.
+func MaskSecrets(line string) string { return maskTokens(maskValues(line)) }
+
 // maskTokens replaces each token of clause with "…", unless it consists only of plain words,
 // numbers and ids, as a path or "Lsn(12)" may. Tokens are separated by spaces, and the punctuation
 // around a token stays. A token is masked as a whole, because parts of a key can look like words.
