@@ -39,6 +39,7 @@ func TestCommands_DoNotPassAnExportThatAnErrorFollows(t *testing.T) {
 				export + failure:                                 3,
 				banner + export + banner + failure:               3,
 				export + failure + export + failure:              3,
+				export + "Killed\n":                              3,
 				failure + export:                                 0,
 				banner + export + "Connection to n1 closed.\r\n": 0,
 			} {
@@ -55,6 +56,17 @@ func TestCommands_DoNotPassAnExportThatAnErrorFollows(t *testing.T) {
 	}
 }
 
+func TestCheck_QuotesTheLineAfterAnExportWithoutSecrets(t *testing.T) {
+	healthy := healthyExportFS(t)
+	t.Chdir(t.TempDir())
+	if err := os.CopyFS("prod", healthy); err != nil {
+		t.Fatal(err)
+	}
+	addFile(t, "prod/nodes_config.json", []byte(readFile(t, "prod/nodes_config.json")+"lost https://me:hidden@proxy/\n"))
+	expectRun(t, []string{"check", "prod"}, 3, `"lost.https://…`, "delete that line if the export is current", "not hidden")
+	checkRedacts(t, "", "prod")
+}
+
 // An export of etcd is a single file, so nothing else shows that its folder stands for a cluster.
 func TestCommands_DoNotSkipAFolderWithTheErrorOfAnExport(t *testing.T) {
 	healthy := healthyExportFS(t)
@@ -69,7 +81,7 @@ func TestCommands_DoNotSkipAFolderWithTheErrorOfAnExport(t *testing.T) {
 		`{"level":"warn","msg":"retrying"}` + "\nError: context deadline exceeded\n": 3,
 		"{\n  \"Error: \": \"a file of another tool\"\n}\n":                          0,
 		"/*\nUnauthorized copying is prohibited.\n*/\n{}\n":                          0,
-		"npm error code ENOLOCK\n":                                                   0,
+		"npm error code ENOLOCK\n":                                                   3,
 	} {
 		addFile(t, "all/b/etcd.json", []byte(content))
 		for _, command := range []string{"check all/...", "golden check all/...", "timeline all"} {

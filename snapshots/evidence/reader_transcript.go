@@ -3,10 +3,12 @@ package evidence
 import (
 	"bytes"
 	"cmp"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 
 	"restate-lint/snapshots"
@@ -16,6 +18,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/pasted"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -48,6 +51,8 @@ type transcript struct {
 	// end is the byte offset after the last JSON value from Restate in the file, or 0 if there is none.
 	// Values inside JSON strings do not count.
 	end int
+	// isBroken is set if that value is incomplete.
+	isBroken bool
 
 	wrappedTexts int
 }
@@ -115,9 +120,9 @@ func searchText(file *inputFile, from int64) *transcript {
 	return found
 }
 
-// hasEtcdOutput reports whether content has keys as `etcdctl get` prints them: as JSON, as fields, or
-// plainly with their binary values. A file that has just one reply in JSON is read as a store, and
-// never gets here.
+// hasEtcdOutput reports whether content has keys of Restate as `etcdctl get` prints them: as JSON, as
+// fields, or plainly with their binary values. A file that has just one reply in JSON is read as a
+// store, and never gets here.
 func hasEtcdOutput(content []byte) bool {
 	plain := content
 	if bytes.IndexByte(content, 0) >= 0 { // as in UTF-16 without a mark
@@ -126,7 +131,17 @@ func hasEtcdOutput(content []byte) bool {
 	has := func(token string) bool { return bytes.Contains(plain, []byte(token)) }
 	// The closing quotes are left out, because they are escaped in a JSON string.
 	isJSON := has(`"kvs`) && (has(`"raft_term`) || has(`"mod_revision`))
-	return isJSON || has(`"ModRevision" : `) || bytes.Contains(content, []byte("_config\n\x02"))
+	hasKey := func(kind documents.Kind) bool {
+		key := strings.TrimSuffix(string(kind), "N") // the id in pp_epoch_N
+		// JSON has keys in base64. An unknown prefix decides where its groups of three bytes begin.
+		hasEncoded := func(part string) bool {
+			return has(base64.StdEncoding.EncodeToString([]byte(part[:len(part)/3*3])))
+		}
+		return has(key) || slices.ContainsFunc([]string{key, key[1:], key[2:]}, hasEncoded)
+	}
+	isReply := isJSON || has(`"ModRevision" : `)
+	return isReply && slices.ContainsFunc(documents.ExpectedKinds, hasKey) ||
+		bytes.Contains(content, []byte("_config\n\x02"))
 }
 
 // isSavedOutput reports whether content looks like a saved terminal session or export: it contains
@@ -184,7 +199,7 @@ func (t *transcript) addValues(source *text.Source, content []byte, from, depth 
 			t.values = append(t.values, found)
 			previousEnd = span.End
 			if depth == 0 {
-				t.end = span.End
+				t.end, t.isBroken = span.End, span.Broken
 			}
 		case !span.Broken && depth < maxWrapperDepth:
 			if resemblesExport(value[:min(len(value), documents.SniffSize)], false) && !documents.IsOwnOutput(value) {
@@ -282,10 +297,11 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		r.addLostOutput(file.Name, "has output of etcdctl among other text, or in another format: "+
 			"save only the output of `etcdctl get --prefix \"\" -w json`, in UTF-8")
 	}
-	if found.endsWithError(file) {
+	if line := found.strayLine(file); line != "" {
 		file.hasGap = true
-		r.addLostOutput(file.Name, "an error message follows its JSON, which may be from an earlier export: "+
-			"export it again, with > instead of >>")
+		r.addLostOutput(file.Name, fmt.Sprintf("%q follows its JSON, which may be from an earlier export: "+
+			"export it again, with > instead of >>, or delete that line if the export is current",
+			text.Untrusted(serverlog.MaskSecrets(line))))
 	}
 	if found.isAlteredArchive {
 		r.metadata.AddGap(file.newGap(archives.ErrAltered.Error()).WithHint())
@@ -297,15 +313,16 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 	}
 }
 
-// endsWithError reports whether an error message follows the last JSON value of a .json file. A failed
-// export leaves that behind if it is appended to an earlier one. A file with tables, or with another
-// name, may be a saved terminal session, in which any other command may have failed. The result is also
-// false for a file with restatectl's warning about partial results, which quotes an error.
-func (t *transcript) endsWithError(file *inputFile) bool {
-	if t.end == 0 || len(t.tables)+len(t.warnings) > 0 || path.Ext(string(file.Name)) != ".json" {
-		return false
+// strayLine returns the FirstStrayLine after the last JSON value from Restate in a .json file, or "". A
+// failed export leaves such a line behind if it is appended to an earlier one. A file with tables, or
+// with another name, may be a saved terminal session, in which any other command may have run. The
+// result is also "" if restatectl warns of partial results, or if the last value is broken, because
+// both are reported already.
+func (t *transcript) strayLine(file *inputFile) string {
+	if t.end == 0 || t.isBroken || len(t.tables)+len(t.warnings) > 0 || path.Ext(string(file.Name)) != ".json" {
+		return ""
 	}
-	return documents.HasErrorMessage(file.content(MaxTextSize)[t.end:])
+	return FirstStrayLine(file.content(MaxTextSize)[t.end:])
 }
 
 func pastedLimitReason(limit string) string {

@@ -182,4 +182,6 @@ func (s *search) isFailedText(f *file) bool {
 }
 
 // failureLinePattern matches a line with an error of restatectl, the shell, kubectl or a proxy.
-var failureLinePattern = text.LazyRegexp(`(?i)^(?:\x1b|<html|<!doctype html|null$)|^[^#\x00]{0,200}` + documents.ErrorWords)
+var failureLinePattern = text.LazyRegexp(`(?i)^(?:\x1b|<html|<!doctype html|null$)|^[^#\x00]{0,200}` +
+	`\b(?:error|fatal|failed|refused|denied|forbidden|unauthorized|unable to|cannot|could not|` +
+	`not found|no such|no route|timed out|unreachable)\b`)

@@ -1,6 +1,8 @@
 package load_test
 
 import (
+	"encoding/base64"
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -153,5 +155,57 @@ func TestCollect_FolderOfNamedLogIsItsDirectory(t *testing.T) {
 	}
 	if got := path.Base(logs[0].Folder); got != "monday" {
 		t.Errorf("Folder ends in %q, want monday", got)
+	}
+}
+
+func TestFind_WhatCountsAsAFailedExport(t *testing.T) {
+	reply := func(key string) string {
+		return `$ etcdctl get -w json` + "\n" + `{"header":{"raft_term":4},"kvs":[{"key":"` +
+			base64.StdEncoding.EncodeToString([]byte(key)) + `","mod_revision":2,"value":"eA=="}]}` + "\n"
+	}
+	for name, test := range map[string]struct {
+		files fileTree
+		want  bool
+	}{
+		"kubectl":            {fileTree{"c/b/etcd.json": `Error from server (NotFound): pods "etcd-0" not found`}, true},
+		"one word":           {fileTree{"c/b/etcd.json": "Killed\n"}, true},
+		"login shell":        {fileTree{"c/b/etcd.json": "-bash: etcdctl: Kommando nicht gefunden\n"}, true},
+		"proxy":              {fileTree{"c/b/etcd.json": "404 page not found\n"}, true},
+		"HTML":               {fileTree{"c/b/etcd.json": "<html>"}, true},
+		"only a closing":     {fileTree{"c/b/etcd.json": "Connection to n1 closed.\n"}, true},
+		"prose after JSON":   {fileTree{"c/b/etcd.json": "{}\ncontext deadline exceeded\n"}, true},
+		"prose and a file":   {fileTree{"c/b/a.json": "not JSON", "c/b/test.py": ""}, false},
+		"file of tee":        {fileTree{"c/b/report.json": ""}, false},
+		"null":               {fileTree{"c/b/a.json": "null"}, false},
+		"comment first":      {fileTree{"c/b/a.json": "// Error: none\n{}"}, false},
+		"comment inside":     {fileTree{"c/b/a.json": "{\n/*\nError: none\n*/\n}"}, false},
+		"comment last":       {fileTree{"c/b/a.json": "{}\n/*\nThe end\n*/"}, false},
+		"template":           {fileTree{"c/b/a.json": "<% if a %>{}<% end %>"}, false},
+		"other JSON, by ssh": {fileTree{"c/b/a.json": "{}\nConnection to n1 closed.\n"}, false},
+
+		"sibling, empty":     {fileTree{"c/b/export.json": "", "c/b/README.md": ""}, true},
+		"sibling, JSON":      {fileTree{"c/b/export.json": `{"code": 403}`}, true},
+		"sibling, other day": {fileTree{"c/d/a-2027-01-01.json": smallNodes, "c/b/a-2027-01-02.json": "{}"}, true},
+		"sibling, a report":  {fileTree{"c/b/export.json": sortedReport("")}, false},
+		"no sibling":         {fileTree{"c/b/c/export.json": "{}", "c/export.json": "{}"}, false},
+
+		"key in etcd":            {fileTree{"c/b/out.txt": reply("nodes_config")}, true},
+		"key with a prefix of 1": {fileTree{"c/b/out.txt": reply("/partition_table")}, true},
+		"key with a prefix of 2": {fileTree{"c/b/out.txt": reply("a/pp_epoch_1")}, true},
+		"another program's key":  {fileTree{"c/b/out.txt": reply("/db_config")}, false},
+		"field names of etcd":    {fileTree{"c/b/out.txt": `"kvs" has a "mod_revision", or "ModRevision" : 1`}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.files["c/a/export.json"] = smallNodes
+			chdirToTempTree(t, test.files)
+			found, err := load.Find("c/...")
+			for _, capture := range found {
+				_, readErr := load.Read(capture)
+				err = errors.Join(err, readErr)
+			}
+			if got := err != nil; got != test.want {
+				t.Errorf("the error is %v, want one: %t", err, test.want)
+			}
+		})
 	}
 }

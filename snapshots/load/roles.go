@@ -82,9 +82,11 @@ var rotatedLogPattern = text.LazyRegexp(`\.log[-.\d]*(?:\.(?:gz|xz|bz2|zst|lz4))
 var (
 	errMinIOFormat = errors.New("contains MinIO's on-disk files (xl.meta) instead of the objects of a bucket: " +
 		"copy the bucket through a running MinIO, with `mc mirror` or `rclone copy`")
-	errLFSPointer   = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
-	errFailedExport = errors.New("looks like a failed export: its JSON files are empty, null or error messages")
-	errFailedDump   = errors.New("named like a status dump, but empty or not JSON")
+	errLFSPointer    = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
+	errFailedExport  = errors.New("looks like a failed export: its JSON files are empty, null or error messages")
+	errLacksMetadata = errors.New("looks like a failed export: it has no metadata, " +
+		"unlike the file of that name in a neighboring folder")
+	errFailedDump = errors.New("named like a status dump, but empty or not JSON")
 )
 
 // roleByPath returns the role of a file if its path alone determines that role. Otherwise it
@@ -156,8 +158,6 @@ type classification struct {
 	isSingleValue bool
 	// isFailedOutput is set for a JSON file that is empty, null or an error message.
 	isFailedOutput bool
-	// hasExportError is set for a JSON file that has no evidence, but an error of etcdctl or restatectl.
-	hasExportError bool
 }
 
 // classify determines the role of the file name in fsys from its path and the beginning of its
@@ -173,11 +173,10 @@ func classify(fsys fs.FS, name string, named bool) classification {
 	}
 	source, head := sniff(fsys, source)
 	class := classification{role: roleBySignature(fsys, source, head)}
-	class.isFailedOutput = isFailedOutput(name, head)
 	if mayBeText(class.role, name, named) {
 		class.role, class.keys = identifyText(source, head, named)
 	}
-	class.hasExportError = class.role == roleOther && path.Ext(name) == ".json" && exportErrorPattern().Match(head)
+	class.isFailedOutput = class.role != roleLog && isFailedOutput(name, head)
 	switch {
 	case class.role == roleStore && named:
 		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)
@@ -222,15 +221,12 @@ func isFailedOutput(name string, head []byte) bool {
 		return false
 	}
 	content := bytes.TrimSpace(head)
-	return len(content) == 0 || string(content) == "null" || errorMessagePattern().Match(content)
+	return len(content) == 0 || string(content) == "null" || prosePattern().Match(content)
 }
 
-// errorMessagePattern matches the beginning of prose, colored text or HTML. Valid JSON does not
-// begin in this way.
-var errorMessagePattern = text.LazyRegexp(`^(?:[<\x1b]|/?[A-Za-z][\w/.-]*[: ])`)
-
-// exportErrorPattern matches the line with which etcdctl and restatectl fail, possibly in color.
-var exportErrorPattern = text.LazyRegexp(`(?m)^(?:\x1b\[\d+m)*Error: `)
+// prosePattern matches the beginning of prose, colored text or HTML. Neither JSON, nor a comment in it,
+// nor the markup of a template begins in this way.
+var prosePattern = text.LazyRegexp(`^(?:\x1b|<[!?A-Za-z]|[-/[]?\w[\w/.-]*]?[: ]|[A-Z][a-z]+[.!]?(?:[\r\n]|$))`)
 
 // mayBeText reports whether a file should also be classified by its text, after roleBySignature has
 // given it the role r. The argument named is true if the user passed the file as a path argument.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"path"
@@ -8,7 +9,9 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"
 )
@@ -24,6 +27,7 @@ type search struct {
 	dumps         int              // status dumps on disk that have been classified
 	encrypted     []*encryptedFile // see setAsideIfEncrypted
 	testdata      []string         // the paths of the skipped directories named testdata, for messages
+	exportNames   map[string]bool  // the nameAmongSiblings of each .json file in which metadata was found
 }
 
 // A candidate is a capture that a search has found.
@@ -65,6 +69,12 @@ func (s *search) role(entry *file) fileRole {
 		return entry.role
 	}
 	entry.classification = classify(s.root.fsys, entry.path, false)
+	if entry.role.definesCapture() && path.Ext(entry.path) == ".json" {
+		if s.exportNames == nil {
+			s.exportNames = make(map[string]bool)
+		}
+		s.exportNames[nameAmongSiblings(entry.path)] = true
+	}
 	if entry.isOnDisk && entry.role == roleDump {
 		s.dumps++
 	}
@@ -396,6 +406,8 @@ func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 			found = append(found, unreadablePath{path: topFolder, err: errMinIOFormat})
 		} else if f.err != nil {
 			found = append(found, unreadablePath{path: f.path, err: f.err})
+		} else if s.isNamedLikeExport(f) {
+			found = append(found, unreadablePath{path: f.path, err: errLacksMetadata})
 		}
 		if f.isFailedOutput {
 			failedOutputs++
@@ -403,10 +415,37 @@ func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 	}
 	// An export has two documents, or one file if it comes from etcdctl. A single empty file is
 	// ignored, because it may be the redirected output of the running command.
-	if failedOutputs >= 2 || len(dir.files) == 1 && isFree(dir.files[0]) && dir.files[0].hasExportError {
+	if failedOutputs >= 2 || len(found) == 0 && len(dir.files) == 1 && s.hasProse(dir.files[0]) {
+		found = slices.DeleteFunc(found, func(u unreadablePath) bool { return errors.Is(u.err, errLacksMetadata) })
 		found = append(found, unreadablePath{path: dir.dir, err: errFailedExport})
 	}
 	return found
+}
+
+// hasProse reports whether f is a .json file outside all captures that has no evidence, but prose. That
+// may follow JSON, because etcdctl logs its retries in JSON before it fails.
+func (s *search) hasProse(f *file) bool {
+	if f.isTaken || path.Ext(f.path) != ".json" || f.role != roleOther {
+		return false
+	}
+	_, head := sniff(s.root.fsys, text.NewSource(s.root.fsys, f.path))
+	return prosePattern().Match(bytes.TrimSpace(head)) || prosePattern().MatchString(evidence.FirstStrayLine(head))
+}
+
+// isNamedLikeExport reports whether f, which belongs to no capture, has the name under which a sibling
+// folder has metadata. One job has then written both files, and has failed for f, whatever f contains.
+// The exception is a report of restate-lint, which is often named after its capture.
+func (s *search) isNamedLikeExport(f *file) bool {
+	mayBeExport := path.Ext(f.path) == ".json" && (f.role == roleOther || f.role == roleOutput)
+	return mayBeExport && s.exportNames[nameAmongSiblings(f.path)] &&
+		!documents.IsOwnOutput(text.NewSource(s.root.fsys, f.path).Head(evidence.MaxTextSize))
+}
+
+// nameAmongSiblings returns the path of a file without its last folder, and without its date.
+func nameAmongSiblings(name string) string {
+	name = path.Join(name, "../..", path.Base(name))
+	parsed, _ := dated.Parse(name)
+	return cmp.Or(parsed.Series, name)
 }
 
 // hasTakenFile reports whether a file in or below f belongs to a capture.

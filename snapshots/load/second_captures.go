@@ -43,7 +43,8 @@ func (s *search) skipCapture(only *candidate, second secondCapture, name, reason
 func (u unreadablePath) looksLikeCapture() bool {
 	hasArchiveName := archives.TrimExtensions(u.path) != u.path || unsupportedArchivePattern().MatchString(u.path)
 	return hasArchiveName || errors.Is(u.err, archives.ErrAltered) || errors.Is(u.err, errEncrypted) ||
-		errors.Is(u.err, errFailedDump) || errors.Is(u.err, errFailedExport) || errors.Is(u.err, errManyExports)
+		errors.Is(u.err, errFailedDump) || errors.Is(u.err, errFailedExport) || errors.Is(u.err, errLacksMetadata) ||
+		errors.Is(u.err, errManyExports)
 }
 
 // unsupportedArchivePattern matches the names of archives and exports whose compression is not

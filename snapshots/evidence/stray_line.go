@@ -1,0 +1,42 @@
+package evidence
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"restate-lint/snapshots/evidence/pasted"
+	"restate-lint/snapshots/text"
+)
+
+// closingLinePattern matches the lines that restatectl, kubectl, ssh, ECS Exec, a shell and script
+// print at their end, also after a success.
+var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+)*|` +
+	`pod "[^"]*" deleted(?: from \S+ namespace)?|Session ended, resume using .*|` +
+	`(?:Shared c|C)onnection to \S+ closed\.|Killed by signal 1\.|` +
+	`Cannot perform start session: EOF|Exiting session with sessionId: \S+|exit|logout|Script done on .*)$`)
+
+// FirstStrayLine returns the first line of output that is neither JSON, nor a shell prompt, nor the
+// closing line of a known tool, or "" if there is none. A bare number does not count as JSON, because it
+// may be an exit code. The line has no colors, and is cut at 1 KiB.
+func FirstStrayLine(output []byte) string {
+	if masked := pasted.Mask(output); masked != nil {
+		output = masked
+	}
+	for {
+		if output = bytes.TrimLeft(output, jsonSpace+"\ufeff"); len(output) == 0 {
+			return ""
+		}
+		if bytes.ContainsAny(output[:1], `{["n`) {
+			if values := json.NewDecoder(bytes.NewReader(output)); values.Decode(new(json.RawMessage)) == nil {
+				output = output[values.InputOffset():]
+				continue
+			}
+		}
+		var line []byte
+		line, output, _ = bytes.Cut(output, []byte("\n"))
+		plain := text.Truncate(string(bytes.TrimSpace(line)), 1<<10)
+		if !closingLinePattern().MatchString(plain) && !pasted.HasPrompt([]byte(plain+" ")) {
+			return plain
+		}
+	}
+}

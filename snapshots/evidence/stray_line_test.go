@@ -1,0 +1,36 @@
+package evidence_test
+
+import (
+	"testing"
+
+	"restate-lint/snapshots/evidence"
+)
+
+func TestFirstStrayLine(t *testing.T) {
+	for name, test := range map[string]struct{ output, want string }{
+		"nothing":            {"\r\n\x1b[0m\n", ""},
+		"JSON":               {"{\n\"error\": \"failed\"}\n[\n1\n] null {}\n", ""},
+		"prompts":            {"me@n1:~$ exit\n[me@n1 ~]$ \nbash-5.1#", ""},
+		"summary of a query": {"3 rows. Query took 9ms\n", ""},
+		"end of ssh":         {"logout\r\nConnection to n1 closed.\r\nShared connection to n1 closed.\r\n", ""},
+		"end of kubectl run": {`pod "failed-export" deleted from default namespace`, ""},
+		"end of ECS Exec":    {"\r\nCannot perform start session: EOF\n\nExiting session with sessionId: ecs-0a.\n", ""},
+
+		"restatectl":           {"\x1b[0m\x1b[1m\x1b[31mError: transport\x1b[0m\n", "Error: transport"},
+		"no known word":        {"Killed\n", "Killed"},
+		"another language":     {"Verbindung abgelehnt\n", "Verbindung abgelehnt"},
+		"exit code":            {"137\n", "137"},
+		"after JSON":           {`{"level":"warn"}` + "\nno leader\n", "no leader"},
+		"after a prompt":       {"$ restatectl metadata get\nno leader\n", "no leader"},
+		"after a closing line": {"Connection to n1 closed.\nno leader\n", "no leader"},
+		"like a closing line":  {"Connection to n1 closed by remote host.\n", "Connection to n1 closed by remote host."},
+		"ECS Exec fails":       {"Cannot perform start session: timeout\n", "Cannot perform start session: timeout"},
+		"cut-off JSON":         {"{\n\"vers", "{"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := evidence.FirstStrayLine([]byte(test.output)); got != test.want {
+				t.Errorf("FirstStrayLine(%q) = %q, want %q", test.output, got, test.want)
+			}
+		})
+	}
+}
