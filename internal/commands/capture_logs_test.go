@@ -1,7 +1,6 @@
 package commands_test
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -41,21 +39,21 @@ func TestCaptureScript_KeepsTheStoryOfEachSavedLog(t *testing.T) {
 			}
 			t.Parallel()
 			copied := t.TempDir()
-			files, _ := filepath.Glob(original + "/*")
-			for _, top := range files {
-				for _, file := range testincident.ReadFiles(t, top) {
-					log := file.Content
-					repeated := bytes.Repeat(log, max(2_000_000/len(log)-1, 0))
-					work, _ := callServerLog(t, bytes.Join([][]byte{repeated, []byte(secret), log, log}, nil))
-					masked := readFile(t, work, "capture/logs/server.log")
-					if strings.Contains(masked, "hidden") {
-						t.Errorf("the copy of %s has a secret", file.Name)
-					}
-					// A timeline would take the repetitions for restarts, so it gets only the last one.
-					lines := strings.SplitAfter(masked, "\n")
-					last := lines[len(lines)-1-bytes.Count(log, []byte("\n")):]
-					addFile(t, filepath.Join(copied, file.Name), []byte(strings.Join(last, "")))
+			files, _ := filepath.Glob(original + "/*/*")
+			if len(files) == 0 { // no folder for each node
+				files, _ = filepath.Glob(original + "/*")
+			}
+			for _, file := range files {
+				log := readFile(t, file)
+				work, _ := callServerLog(t, []byte(strings.Repeat(log, 2_000_000/len(log))+secret+log+log))
+				masked := readFile(t, work, "capture/logs/server.log")
+				if strings.Contains(masked, "hidden") {
+					t.Errorf("the copy of %s has a secret", file)
 				}
+				// A timeline would take the repetitions for restarts, so it gets only the last one.
+				lines := strings.SplitAfter(masked, "\n")
+				last := lines[len(lines)-1-strings.Count(log, "\n"):]
+				addFile(t, copied+strings.TrimPrefix(file, original), []byte(strings.Join(last, "")))
 			}
 			asIs := strings.NewReplacer()
 			if diff := cmp.Diff(storyOf(t, asIs, original), storyOf(t, asIs, copied)); diff != "" {
