@@ -21,15 +21,17 @@ type Batch struct {
 	// that file. They save work because most exports of a long series equal their predecessor.
 	baseline *Golden
 	rebased  *Difference
-	// stored and added list the golden files for CompareWithPredecessor, which sets stored when it first
-	// needs it. unreadable is then the name of a stored file that cannot be read, or "".
-	stored, added clusterIndex
-	unreadable    string
+	// byCluster lists the golden files for CompareWithPredecessor: first the stored ones, and then the
+	// added ones in the order of Add. It lacks the stored files until isStoreIndexed is true.
+	byCluster      clusterIndex
+	isStoreIndexed bool
+	// unreadable is the name of a stored file that indexStore could not read, or "".
+	unreadable string
 }
 
 // NewBatch returns an empty batch that writes to s.
 func (s Store) NewBatch() *Batch {
-	return &Batch{store: Store{Dir: s.Dir}.WithCachedBaselines(), files: make(map[string][]byte), added: make(clusterIndex)}
+	return &Batch{store: Store{Dir: s.Dir}.WithCachedBaselines(), files: map[string][]byte{}, byCluster: clusterIndex{}}
 }
 
 // Rebase returns the difference between a capture and its golden file, as it would be if the files
@@ -60,14 +62,14 @@ func (b *Batch) Rebase(d *Difference) (_ *Difference, err error) {
 // file. If d.ConsentReasons is not empty, the caller must first obtain the user's consent.
 func (b *Batch) Add(d *Difference) bool {
 	b.err = cmp.Or(b.err, d.Current.requireChecked())
-	if !d.needsFile() {
+	if !d.NeedsFile() {
 		return false
 	}
 	name := d.Current.Capture
 	b.files[name] = d.Accept().Encode()
 	b.unwritten = append(b.unwritten, name)
 	b.store.addBaseline(name)
-	b.added.add(name, b.files[name], d.Current)
+	b.byCluster.add(name, b.files[name], d.Current)
 	return true
 }
 

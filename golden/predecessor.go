@@ -2,7 +2,6 @@ package golden
 
 import (
 	"cmp"
-	"slices"
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/base/lists"
@@ -70,8 +69,7 @@ func (b *Batch) CompareWithPredecessor(
 		return nil, nil
 	}
 	b.indexStore(r)
-	key := clusterKeyOf(current)
-	predecessor, twin := findPredecessor(current, slices.Concat(b.stored[key], b.added[key]))
+	predecessor, twin := findPredecessor(current, b.byCluster[clusterKeyOf(current)])
 	if since = predecessor.findHarm(current, r); since != nil && (twin == nil || twin.findHarm(current, r) != nil) {
 		source := " (compared with " + escape.Sanitize(displayPath(predecessor.name)) + ")"
 		reasons = lists.Map(since.hiddenHarm(), func(reason string) string { return reason + source })
@@ -84,20 +82,25 @@ func (b *Batch) CompareWithPredecessor(
 	return nil, reasons
 }
 
-// indexStore sets b.stored and b.unreadable, unless it has done so before.
+// indexStore puts the stored files at the front of b.byCluster and sets b.unreadable, unless it has
+// done so before.
 func (b *Batch) indexStore(r Redactions) {
-	if b.stored != nil {
+	if b.isStoreIndexed {
 		return
 	}
-	b.stored = make(clusterIndex)
+	added := b.byCluster
+	b.byCluster, b.isStoreIndexed = make(clusterIndex), true
 	names, _ := b.store.List() // an unreadable store is reported when a capture is compared with it
 	for _, name := range names {
 		content, readErr := b.store.readFile(relativePath(name), maxFileBytes)
 		if g, err := Decode(content); cmp.Or(readErr, err) == nil {
-			b.stored.add(name, content, r.apply(g))
+			b.byCluster.add(name, content, r.apply(g))
 		} else {
 			b.unreadable = name
 		}
+	}
+	for key, files := range added {
+		b.byCluster[key] = append(b.byCluster[key], files...)
 	}
 }
 

@@ -3,33 +3,27 @@ package linter
 import (
 	"cmp"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/golden"
 	"restate-lint/golden/checkreport"
 	"restate-lint/golden/lookup"
+	"restate-lint/snapshots/base/lists"
 )
 
 // A GoldenRun compares the captures of one search with their golden files, for the golden commands
-// and for package goldentest. For each capture, in the order of the search, pass the result of
-// Compare or Unchecked to Add. Then call Finish. To accept a report, pass the result of Rebase to
-// Batch.Add.
+// and for package goldentest. For each capture, in the order of the search, pass its entry to Add.
+// Then call Finish. Accept returns the golden files that accepting the reports would write.
 type GoldenRun struct {
 	Search     *lookup.Search
 	Redactions golden.Redactions
-	// Batch holds the reports that are accepted so far.
+	// Batch holds the reports that are accepted so far. The store changes only if the caller writes it.
 	Batch *golden.Batch
-	Obstacles
 
-	entries  []*checkreport.Entry
-	lineages golden.Lineages
-}
+	// The next fields sum up what stands in the way of accepting the captures that were passed to
+	// Accept or Rebase.
 
-// Obstacles sums up what stands in the way of accepting the captures that were passed to
-// GoldenRun.Rebase.
-type Obstacles struct {
-	// NeedsConsent is true if some report has golden.Difference.ConsentReasons. HasOtherCluster is true
-	// if some capture comes from a different cluster than its golden file.
+	// NeedsConsent is true if some report has a reason for consent. HasOtherCluster is true if some
+	// capture comes from a different cluster than its golden file.
 	NeedsConsent, HasOtherCluster bool
 	// LostHistory is the first golden.Difference.LostHistory that accepting would hide, or empty.
 	LostHistory string
@@ -38,6 +32,9 @@ type Obstacles struct {
 	// (see lookup.Search.IsRootImplied). So the file may belong to a capture with the same name in
 	// another directory.
 	Contested string
+
+	entries  []*checkreport.Entry
+	lineages golden.Lineages
 }
 
 // A GoldenResult is what a GoldenRun has found out about all its captures together.
@@ -45,8 +42,6 @@ type GoldenResult struct {
 	// Entries has an entry for each capture. It ends with those of Absent, which are the paths at which
 	// a golden file expects a capture, but none was found.
 	Entries, Absent []*checkreport.Entry
-	// Comparisons holds the Comparison of each of Entries.
-	Comparisons []*golden.Comparison
 	// WithholdsNames and RedactionsErr are the results of golden.Store.CheckRedactions.
 	WithholdsNames bool
 	RedactionsErr  error
@@ -57,6 +52,16 @@ type GoldenResult struct {
 	Notice string
 	// Remedy is advice for captures whose golden file seems to exist under another name, or nil.
 	Remedy *lookup.Remedy
+}
+
+// A PlannedFile describes the golden file that accepting the report of its Entry writes.
+type PlannedFile struct {
+	*checkreport.Entry
+	// Reasons are the reasons why the file needs the user's consent. Each can follow "because".
+	Reasons []string
+	// SincePredecessor is the harm that only an earlier golden file of the cluster shows, or nil. See
+	// golden.Batch.CompareWithPredecessor.
+	SincePredecessor *golden.Difference
 }
 
 // NewGoldenRun returns a run for the captures of search. An error means that the
@@ -71,11 +76,6 @@ func NewGoldenRun(search *lookup.Search) (*GoldenRun, error) {
 func (r *GoldenRun) Compare(l *Linter, result *diagnosis.Result) (*checkreport.Entry, error) {
 	c, err := l.CompareWithGolden(result, r.Search.Store, r.Redactions)
 	return checkreport.NewEntry(c, result, l.ConfigOf(string(result.Name)).File, r.Redactions), err
-}
-
-// Unchecked returns the entry for the named capture, which has no result for the given reason.
-func (r *GoldenRun) Unchecked(name string, why *analyze.Unchecked) *checkreport.Entry {
-	return checkreport.UncheckedEntry(name, r.Redactions.InUnchecked(why))
 }
 
 // Add records the entry of the next capture, and updates it with the comparison with the previous
@@ -101,32 +101,76 @@ func (r *GoldenRun) Finish(l *Linter, rerun func(option, path string) string) (r
 		}
 	}
 	result.ScopeErr = l.Configs.CheckScopes(func() []string { return r.Search.OtherClusters(compared) })
-	result.Comparisons, result.Notice = compared, lookup.UndatedNotice(compared)
-	result.Remedy = r.Search.FindRemedy(compared, rerun)
+	result.Notice, result.Remedy = lookup.UndatedNotice(compared), r.Search.FindRemedy(compared, rerun)
 	return result
 }
 
-// Rebase returns the difference of a capture from the golden files as they would be if r.Batch were
-// already written (see golden.Batch.Rebase), and updates r.Obstacles. stored is the difference from
-// the files that are on disk now.
-func (r *GoldenRun) Rebase(stored *golden.Difference) (*golden.Difference, error) {
-	d, err := r.Batch.Rebase(stored)
+// Accept queues the reports of captures in r.Batch, as if they were accepted one after the other, and
+// returns the files that it has queued, in that order. It also queues a report that needs consent, so
+// that the caller can show everything that consent would accept before it writes r.Batch.
+//
+// The function each must pass the entries to visit in the order of the search, and return the errors
+// of visit. It may produce the entries as it goes, but Finish must have been called when it returns.
+// Accept rebases each entry (see Rebase), and passes it to isWanted, whose result says whether to
+// queue it. Accept then drops both reports from the entry, so that only one capture is in memory.
+func (r *GoldenRun) Accept(
+	each func(visit func(*checkreport.Entry) error) error, isWanted func(*checkreport.Entry) bool,
+) ([]PlannedFile, error) {
+	var plans []func() PlannedFile
+	err := each(func(e *checkreport.Entry) error {
+		if err := r.Rebase(e); err != nil {
+			return err
+		}
+		if isWanted(e) && e.CanAccept() && r.Batch.Add(e.Difference) {
+			plans = append(plans, r.plan(e))
+		}
+		if e.Difference != nil {
+			e.Difference = new(*e.Difference) // r.Batch may still need the reports
+			e.Accepted, e.Current = nil, nil
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
+	return lists.Map(plans, func(complete func() PlannedFile) PlannedFile { return complete() }), nil
+}
+
+// Preview returns the file that accepting e would write, without queuing it. Call it after Finish, with
+// an entry that was rebased.
+func (r *GoldenRun) Preview(e *checkreport.Entry) PlannedFile { return r.plan(e)() }
+
+// plan returns a function that compares the report of e with its predecessor, and returns its file.
+// That comparison must wait until all reports are queued, because the name of the predecessor may sort
+// later. It must also follow Finish, because the files that it reads must not count as a match of a
+// redaction.
+func (r *GoldenRun) plan(e *checkreport.Entry) func() PlannedFile {
+	report, ownReasons := e.NewReport(), e.ConsentReasons()
+	return func() PlannedFile {
+		since, reasons := r.Batch.CompareWithPredecessor(report, r.Redactions, r.Search.DisplayPath)
+		r.NeedsConsent = r.NeedsConsent || len(reasons) > 0
+		return PlannedFile{e, append(reasons, ownReasons...), since}
+	}
+}
+
+// Rebase replaces e.Difference with the difference from the golden files as they would be if r.Batch
+// were already written (see golden.Batch.Rebase), and records in r what stands in the way of accepting
+// it. It ignores an entry that cannot be accepted, or whose reports were dropped.
+func (r *GoldenRun) Rebase(e *checkreport.Entry) error {
+	if !e.CanAccept() || e.Current == nil {
+		return nil
+	}
+	d, err := r.Batch.Rebase(e.Difference)
+	if err != nil {
+		return err
+	}
+	d.Dir = e.Dir
+	e.Difference = d
 	r.NeedsConsent = r.NeedsConsent || len(d.ConsentReasons()) > 0
 	r.LostHistory = cmp.Or(r.LostHistory, d.LostHistory())
 	r.HasOtherCluster = r.HasOtherCluster || d.IsOtherCluster()
 	if r.Search.IsRootImplied && d.IsOtherCluster() {
 		r.Contested = d.Accepted.Capture
 	}
-	return d, nil
-}
-
-// CompareWithPredecessor is golden.Batch.CompareWithPredecessor for r.Batch, and updates r.Obstacles.
-// Call it after Finish, because it reads files that must not count as a match of a redaction.
-func (r *GoldenRun) CompareWithPredecessor(current *golden.Golden) (since *golden.Difference, reasons []string) {
-	since, reasons = r.Batch.CompareWithPredecessor(current, r.Redactions, r.Search.DisplayPath)
-	r.NeedsConsent = r.NeedsConsent || len(reasons) > 0
-	return since, reasons
+	return nil
 }
