@@ -161,6 +161,24 @@ func TestCIGuide_DiffGatePassesFirstExportAndSuppressedError(t *testing.T) {
 	}
 }
 
+// A mistyped path, or one that the newest export no longer has, must not pass for lack of comparisons.
+func TestCIGuide_DiffGateFailsWithoutItsDirectory(t *testing.T) {
+	testpath.RequireTool(t, "git")
+	repository := ciRepository{t, t.TempDir()}
+	repository.replaceExport(testpath.Module("snapshots/examples/removed-node/before"), "mv captures/prod captures/1 && "+commit)
+	for _, history := range []string{
+		"true", // the directory has never existed
+		"mv captures/1 captures/prod && " + commit + " && mv captures/prod captures/2 && " + commit +
+			" && mv captures/2 captures/3 && " + commit,
+	} {
+		repository.expectExit(history, 0)
+		output := repository.expectExit("BASE=HEAD~\n"+ciRecipe(t, "Comparing consecutive exports"), 128)
+		if !strings.Contains(output, "captures/prod") {
+			t.Errorf("after %q, the recipe does not name its directory:\n%s", history, output)
+		}
+	}
+}
+
 // Of four pushed exports, all but the last are harmful. The push has replaced the base, which
 // only the remote repository still has.
 func TestCIGuide_DiffGateNamesEachFailedCommitOfForcePush(t *testing.T) {
