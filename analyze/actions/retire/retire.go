@@ -56,6 +56,23 @@ func Node(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs)
 	return list
 }
 
+// Roles is like Node, for a node that stays in the cluster and only gives up the given roles. A log
+// server leaves its nodesets. A worker leaves its partitions, and the local segments, which only
+// workers store. The other roles have no references.
+func Roles(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs, roles []cluster.Role) actions.List {
+	uses := noderefs.NodeRefs{ID: refs.ID}
+	if slices.Contains(roles, cluster.RoleWorker) {
+		uses = *refs
+		uses.Nodesets, uses.SequencerOf = nil, nil
+	} else {
+		index = new(noderefs.Index)
+	}
+	if slices.Contains(roles, cluster.RoleLogServer) {
+		uses.Nodesets = refs.Nodesets
+	}
+	return Node(s, index, &uses)
+}
+
 // moveWrites returns the action that gives a new segment to each log whose open one is among
 // segments. The list is empty if there is no such log.
 func moveWrites(segments noderefs.Segments) actions.List {

@@ -171,14 +171,27 @@ var finishActions = []definition{
 		readsNewCapture: true,
 	},
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
+	// If Args.Roles has a role, the nodes stay, and only give up that role.
 	{
 		kind: actions.RecheckRemovable, phase: phaseRemove, isPassive: true, recaptures: true,
 		do:              "Check whether {nodes} can be removed now.",
 		command:         removableCommand,
 		readsNewCapture: true,
 
+		vary:     varyRoles,
 		omission: omittedWithRepair,
 		summary:  "check whether the removal is safe",
+	},
+	// DropRoles restarts Args.Nodes without Args.Roles, on which nothing depends any longer.
+	{
+		kind: actions.DropRoles, phase: phaseRemove, isMaintenance: true,
+		do:           "Remove {} from the roles of {nodes}, and restart {it on its|each on its} own disk.",
+		verification: "`restatectl nodes list` shows {nodes} without {}.",
+
+		vary:      varyRoles,
+		requires:  restartPreconditions,
+		effect:    confirms,
+		takesDown: restartsNodes,
 	},
 	// StopNodes stops Args.Nodes, which are being removed and still running.
 	{

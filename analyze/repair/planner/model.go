@@ -147,7 +147,9 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 		case actions.StartEmpty:
 			m.awaitedEmptyStarts = action.Args.Nodes
 		case actions.RecheckRemovable:
-			m.leaving = action.Args.Nodes
+			if roles := action.Args.Roles; len(roles) == 0 || slices.Contains(roles, cluster.RoleLogServer) {
+				m.leaving = action.Args.Nodes
+			}
 		}
 		if definitionOf(action.Kind).isPartOfStart() {
 			hadNodes := len(action.Args.Nodes) > 0

@@ -24,10 +24,10 @@ const awaitUngatedPermission = "Go on only if it says YES, or makes an exception
 
 const whatIfCommand = "restate-lint whatif --without {} " + newCapture
 
-// addRestartInstructions completes a step that restarts nodes one at a time. Two kinds of step get
-// detailed instructions in step.Round: the step that sets the snapshot destination, and a step that
-// goes ahead although the command whatif refuses its restarts (see mayRestartUngated). Outside an
-// outage, other steps get a warning if a replica that would have to take over is behind.
+// addRestartInstructions completes a step that restarts nodes one at a time. Some steps get
+// detailed instructions in step.Round: those that set the snapshot destination or drop roles, and a
+// step that goes ahead although the command whatif refuses its restarts (see mayRestartUngated).
+// Outside an outage, other steps get a warning if a replica that would have to take over is behind.
 // addDowntimeWarning must have been called for the step.
 func (m *model) addRestartInstructions(step *actions.Step) {
 	var nodes []cluster.NodeID
@@ -41,7 +41,7 @@ func (m *model) addRestartInstructions(step *actions.Step) {
 		return slices.ContainsFunc(m.status.AwaitedSpares(health.Stop, id), health.Replica.IsActive)
 	}
 	switch {
-	case step.IsUngated, step.Action == actions.ConfigureSnapshots:
+	case step.IsUngated, step.Action == actions.ConfigureSnapshots, step.Action == actions.DropRoles:
 		step.Round = m.describeRound(step, nodes)
 	case m.status.Service != health.Outage && slices.ContainsFunc(nodes, needsUnreadySpare):
 		step.Warning = step.Warning.Append(message.New("A replica that would have to take over is behind. " +

@@ -22,6 +22,9 @@ const (
 	// anyHost is the address that a command gets if the capture shows no suitable node.
 	anyHost                = "http://HOST:5122"
 	replaceHostInstruction = "Replace HOST with a running node that has the admin role, and that no step stops."
+	// anyAdminHost is the address that a query gets if the other commands go to a node without the
+	// admin role.
+	anyAdminHost = "http://ADMIN-HOST:5122"
 	// maxRouteAddresses limits the nodes that a route lists if the capture does not show which run.
 	maxRouteAddresses = 3
 )
@@ -32,6 +35,10 @@ type route struct {
 	addresses []string
 	// admin is the address for a command that needs one particular admin node, or anyHost.
 	admin string
+	// lacksAdmin is true if the first of addresses belongs to a node without the admin role, although
+	// some node has it. Most commands find an admin node by themselves, but `restatectl sql` asks only
+	// the first address. Measured with Restate 1.8.1: it then fails with "invalid compression flag".
+	lacksAdmin bool
 	// isMixed is true if the address of some node leads to another cluster. Measured with restatectl
 	// 1.7.12: it asks that address too, whichever one it is given, and then acts on the metadata with
 	// the highest version. Only --single-address prevents that.
@@ -39,33 +46,35 @@ type route struct {
 }
 
 // newRoute chooses the nodes that receive the commands of the plan for goals. The capture has reached
-// them, and no goal stops, replaces or removes them.
+// them, and no goal stops, replaces or removes them, or takes their admin role.
 //
-// Admin nodes without a fault are preferred. If no node qualifies, the route is the address at
-// which the capture was taken, unless that led to a node which does not stay.
+// Admin nodes are preferred, and among them those that have no fault and are not being drained. The
+// last choice among them are those whose removal the plan prepares: they run throughout the plan,
+// because the command removable never lets the last running admin node go. If no node qualifies, the
+// route is the address at which the capture was taken, unless that led to a node which does not stay.
 func newRoute(status *health.Status, goals []remedies.Goal) route {
 	capture := status.Evidence().Capture
 	nodes := capture.EffectiveMetadata().Nodes
-	isDisplaced := make(map[cluster.NodeID]bool)
-	for _, goal := range goals {
-		for _, action := range goal.Actions {
-			if definitionOf(action.Kind).displacesNodes() {
-				for _, id := range action.Args.Nodes {
-					isDisplaced[id] = true
-				}
-			}
-		}
-	}
-	stays := func(id cluster.NodeID) bool { return !isDisplaced[id] && !status.IsUnresponsive(id) }
+	displaced, leaving := displacedNodes(goals)
+	stays := func(id cluster.NodeID) bool { return !displaced[id] && !leaving[id] && !status.IsUnresponsive(id) }
 	leadsAstray := func(n *snapshots.Node) bool { return capture.Record.LeadsToOtherCluster(n.Address) }
-	usable := nodes.Registered(func(n *snapshots.Node) bool {
+	reachable := nodes.Registered(func(n *snapshots.Node) bool {
 		state := status.Evidence().Node(n.ID)
-		return stays(n.ID) && (state == nil || !state.UnreachableFromClient) && !leadsAstray(n) &&
-			!n.StorageState.IsOutOfService() && !n.StorageState.IsDraining() && safeAddress(nodes, n.ID) != ""
+		exitsAtStart := n.StorageState.IsOutOfService() && n.HasRole(cluster.RoleLogServer)
+		return !displaced[n.ID] && !status.IsUnresponsive(n.ID) && (state == nil || !state.UnreachableFromClient) &&
+			!leadsAstray(n) && !exitsAtStart && safeAddress(nodes, n.ID) != ""
 	})
+	isInService := func(n *snapshots.Node) bool {
+		return stays(n.ID) && !n.StorageState.IsOutOfService() && !n.StorageState.IsDraining()
+	}
+	usable := lists.Filter(reachable, isInService)
+	admins := lists.Filter(reachable, func(n *snapshots.Node) bool {
+		return n.HasRole(cluster.RoleAdmin) && lists.IsSubset(status.ImpairmentsOf(n.ID), faultsOfOtherRoles)
+	})
+	admins = prefer(admins, func(n *snapshots.Node) bool { return stays(n.ID) })
+	admins = prefer(admins, func(n *snapshots.Node) bool { return isInService(n) && !status.IsImpaired(n.ID) })
 	r := route{addresses: []string{anyHost}, admin: anyHost, isMixed: len(nodes.Registered(leadsAstray)) > 0}
-	isWorkingAdmin := func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleAdmin) && !status.IsImpaired(n.ID) }
-	if admins := lists.Filter(usable, isWorkingAdmin); len(admins) > 0 {
+	if len(admins) > 0 {
 		usable, r.admin = admins, string(admins[0].Address)
 	}
 	count := min(len(usable), 1)
@@ -77,8 +86,40 @@ func newRoute(status *health.Status, goals []remedies.Goal) route {
 	} else if recorded := CaptureAddress(capture); recorded != "" &&
 		(nodes == nil || capture.Record.Node != 0 && stays(capture.Record.Node) && len(capture.Record.Addresses) == 1) {
 		r.addresses = strings.Split(recorded, ",")
+		usable = nodes.Registered(func(n *snapshots.Node) bool { return n.ID == capture.Record.Node })
 	}
+	isAdmin := func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleAdmin) }
+	r.lacksAdmin = len(usable) > 0 && !isAdmin(usable[0]) && len(nodes.Registered(isAdmin)) > 0
 	return r
+}
+
+// displacedNodes returns the nodes on which the commands of the plan for goals must not depend, and
+// those whose removal the plan only prepares. A node that gives up a role stays.
+func displacedNodes(goals []remedies.Goal) (displaced, leaving map[cluster.NodeID]bool) {
+	displaced, leaving = make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)
+	for _, goal := range goals {
+		for _, action := range goal.Actions {
+			roles := action.Args.Roles
+			for _, id := range action.Args.Nodes {
+				switch {
+				case len(roles) > 0 && !slices.Contains(roles, cluster.RoleAdmin):
+				case action.Kind == actions.RecheckRemovable:
+					leaving[id] = true
+				case definitionOf(action.Kind).displacesNodes():
+					displaced[id] = true
+				}
+			}
+		}
+	}
+	return displaced, leaving
+}
+
+// prefer returns those of nodes for which isBetter returns true, or all if there are none.
+func prefer(nodes []*snapshots.Node, isBetter func(*snapshots.Node) bool) []*snapshots.Node {
+	if better := lists.Filter(nodes, isBetter); len(better) > 0 {
+		return better
+	}
+	return nodes
 }
 
 // Addressed returns a restatectl command with the option that sends it to the cluster of status. A
@@ -92,9 +133,13 @@ func Addressed(status *health.Status, command string) string {
 }
 
 // send adds --single-address to a restatectl command that has no address, if another cluster
-// answers at the address of some node. Otherwise it returns command unchanged.
+// answers at the address of some node. If the route has no admin node, it has the operator name one
+// for a query. Otherwise it returns command unchanged.
 func (r route) send(command message.Message) message.Message {
 	line := command.String()
+	if query, isQuery := strings.CutPrefix(line, "restatectl sql "); isQuery && r.lacksAdmin && !r.isMixed {
+		return message.New("restatectl --address {} sql {}", anyAdminHost, query)
+	}
 	if !r.isMixed || !strings.HasPrefix(line, "restatectl ") || strings.Contains(line, "-address ") {
 		return command
 	}
@@ -107,13 +152,16 @@ var quotedCommandPattern = text.LazyRegexp("`restatectl [^`]*`")
 // apply passes each command of step through send, including the commands that are quoted in its
 // verification and its follow-up.
 func (r route) apply(step *actions.Step) {
-	if !r.isMixed {
+	if !r.isMixed && !r.lacksAdmin {
 		return
 	}
 	for _, sentences := range []*message.Message{&step.Verification, &step.Then} {
-		*sentences = message.Verbatim(quotedCommandPattern().ReplaceAllStringFunc(sentences.String(), func(quoted string) string {
+		sent := quotedCommandPattern().ReplaceAllStringFunc(sentences.String(), func(quoted string) string {
 			return "`" + r.send(message.Verbatim(strings.Trim(quoted, "`"))).String() + "`"
-		}))
+		})
+		if sent != sentences.String() { // otherwise their nodes stay typed
+			*sentences = message.Verbatim(sent)
+		}
 	}
 	sendAll := func(list actions.Instructions) actions.Instructions {
 		return lists.Map(list, func(item actions.Instruction) actions.Instruction {

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/repair/remedies"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -26,7 +27,12 @@ var otherClusterAtN1 = given.Capture(func(c *evidence.Capture) {
 	c.Record = &evidence.CaptureRecord{OtherClusters: []text.Untrusted{text.Untrusted(addressOf(1))}}
 })
 
+var onlyN2IsAdmin = given.LacksRole("admin", 1, 3, 4, 5)
+
 func TestNewRoute_Decisions(t *testing.T) {
+	dropsRole := func(role cluster.Role) actions.Action {
+		return actions.DropRoles.For(message.Args{Nodes: nodeList{1}, Roles: []cluster.Role{role}})
+	}
 	for _, row := range []struct {
 		name   string
 		fact   given.Fact
@@ -45,6 +51,19 @@ func TestNewRoute_Decisions(t *testing.T) {
 			want: []int{2, 3, 4}},
 		{name: "N1 is no admin node", fact: given.LacksRole("admin", 1), want: []int{2}},
 		{name: "the only admin node is down", fact: given.All(firstAdminDown, given.LacksRole("admin", 3, 4, 5)), want: []int{1}},
+		{name: "all admin nodes are drained", fact: given.All(onlyN2IsAdmin, given.Storage("read-only", 2)), want: []int{2}},
+		{name: "the only admin node lacks its log-server role", fact: onlyN2IsAdmin,
+			change: withCondition(health.FaultNoLogServerRole, 2), want: []int{2}},
+		{name: "the only admin node has a wrong clock", fact: onlyN2IsAdmin,
+			change: withCondition(health.FaultClockSkew, 2), want: []int{1}},
+		{name: "the only admin node of an export has lost its data",
+			fact: given.All(onlyN2IsAdmin, given.OnlyMetadata, given.Storage("data-loss", 2)), want: []int{1, 3, 4}},
+		{name: "the only admin node is drained, and is stopped", fact: given.All(onlyN2IsAdmin, given.Storage("read-only", 2)),
+			goal: actions.StopNodes.For(message.Nodes(2)), want: []int{1}},
+		{name: "the only admin node is prepared for its removal", fact: onlyN2IsAdmin,
+			goal: actions.RecheckRemovable.For(message.Nodes(2)), want: []int{2}},
+		{name: "N1 drops the log-server role", goal: dropsRole(cluster.RoleLogServer), want: []int{1}},
+		{name: "N1 drops the admin role", goal: dropsRole(cluster.RoleAdmin), want: []int{2}},
 		{name: "N1 only restarts", goal: actions.RestartWithChange.For(message.Nodes(1)), want: []int{1}},
 		{name: "N1 is stopped", goal: actions.KeepStopped.For(message.Nodes(1)), want: []int{2}},
 		{name: "N1 is prepared for its removal", goal: actions.RecheckRemovable.For(message.Nodes(1)), want: []int{2}},
@@ -120,6 +139,22 @@ func TestRoute_AvoidsOtherClusterInEveryCommand(t *testing.T) {
 			t.Errorf("the command is %q, want it to end with %q", command, want)
 		}
 	})
+}
+
+// The other commands go to N1, which cannot answer a query.
+func TestRoute_AsksForAdminNodeInEveryQuery(t *testing.T) {
+	queries := 0
+	forEachCommand(t, given.All(onlyN2IsAdmin, given.Down(2)), func(t *testing.T, _ actions.Step, command string) {
+		if strings.Contains(command, "restatectl sql ") {
+			t.Errorf("the command is %q, want it to have an address", command)
+		}
+		if strings.Contains(command, anyAdminHost+" sql ") {
+			queries++
+		}
+	})
+	if queries == 0 {
+		t.Error("no step has a query, want at least one")
+	}
 }
 
 func TestRoute_SaysWhereALocalAddressWorks(t *testing.T) {

@@ -222,6 +222,17 @@ func varyDrainLogServer(entry *definition, model *model, args *message.Args) mes
 	return nil
 }
 
+// varyRoles makes Args.Roles the value of {}. If there are any, RecheckRemovable asks about them
+// instead of the whole nodes.
+func varyRoles(entry *definition, _ *model, args *message.Args) message.Message {
+	args.Text = wording.JoinAnd(args.Roles)
+	if entry.kind == actions.RecheckRemovable && len(args.Roles) > 0 {
+		entry.do = "Check whether {nodes} can drop the {} role now."
+		entry.command = "restate-lint removable --role {} {ids} " + newCapture
+	}
+	return nil
+}
+
 // varyFirstNode puts only the first of the nodes into the command.
 func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message {
 	args.Text = first(args.Nodes).String()
