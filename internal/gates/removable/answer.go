@@ -9,9 +9,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Decide returns whether all nodes of the report may be removed or, for a report on a manifest,
-// whether that manifest may be applied. The reason is a sentence that can follow a colon. The
-// answer is never health.Wait.
+// Decide returns whether all nodes of the report may be removed, or may give up their roles. For a
+// report on a manifest, that is whether the manifest may be applied. The reason is a sentence that can
+// follow a colon. The answer is never health.Wait.
 func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	nodes := make(map[RemovalVerdict][]cluster.NodeID)
 	for i := range r.Nodes {
@@ -21,17 +21,21 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	if manifest == nil {
 		manifest = new(ManifestMatch)
 	}
-	for _, loss := range manifest.LostRoles {
-		nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
+	if r.RoleChange != nil {
+		for _, loss := range r.RoleChange.Nodes {
+			nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
+		}
 	}
-	// A change that removes no node may be the one that repairs the cluster, so its health is no
-	// obstacle.
+	// A change that takes no node and no role may be the one that repairs the cluster, so its health
+	// is no obstacle.
 	removesNodes := len(r.Nodes) > 0
 	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Capture.Snapshot); {
 	case r.RestartBans.Worst() == health.UnsafeStart && len(nodes[RemovedTooEarly]) == 0:
 		return health.No, "do not change any node while " + describeLostWrites(r.RestartBans) + "."
 	case removesNodes && r.Status.Service == health.Outage:
 		return health.No, "do not remove any node during an outage."
+	case r.RoleChange != nil && r.Status.Service == health.Outage:
+		return health.No, "do not take a role from any node during an outage."
 	case len(nodes[RemovedTooEarly]) > 0:
 		subject := wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are")
 		return health.No, subject + " already absent, but still referenced."
@@ -41,7 +45,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.No, "the cluster still depends on " + r.nameServers(nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
 		return health.No, "the cluster cannot do without all of " + r.nameServers(r.JointRemoval.Nodes...) + "."
-	case len(nodes[RemovalUndecided]) == len(r.Nodes) && len(manifest.LostRoles) == 0 && r.areAllRemoved():
+	case len(nodes[RemovalUndecided]) == len(r.Nodes) && r.RoleChange == nil && r.areAllRemoved():
 		return health.Undecided, wording.ListWithVerb(nodes[RemovalUndecided], "is", "are") +
 			" already removed, but the capture does not show whether anything still references " +
 			wording.Plural(len(r.Nodes), "it.", "them.")

@@ -185,7 +185,7 @@ func TestJointRemoval_Decisions(t *testing.T) {
 func TestRemovalAnswer_Decisions(t *testing.T) {
 	type report = RemovalReport
 	losesRole := func(verdict RemovalVerdict) func(*report) {
-		return func(r *report) { r.Manifest = &ManifestMatch{LostRoles: []RoleLoss{{Node: 4, Verdict: verdict}}} }
+		return func(r *report) { r.RoleChange = &RoleChange{Nodes: []RoleLoss{{Node: 4, Verdict: verdict}}} }
 	}
 	for _, row := range []struct {
 		name   string
@@ -204,6 +204,8 @@ func TestRemovalAnswer_Decisions(t *testing.T) {
 		{"safe together", func(r *report) { r.JointRemoval = new(JointRemoval) }, health.Yes},
 		{"blocked together", func(r *report) { r.JointRemoval = &JointRemoval{Blockers: []Blocker{{}}} }, health.No},
 		{"unneeded role lost", losesRole(RemovalSafe), health.Yes},
+		{"outage, only a role is lost", func(r *report) { losesRole(RemovalSafe)(r); r.Status.Service, r.Nodes = health.Outage, nil },
+			health.No},
 		{"needed role lost", losesRole(RemovalBlocked), health.No},
 		{"manifest not understood", func(r *report) { r.Manifest = &ManifestMatch{Unknown: "why"} }, health.Undecided},
 		{"manifest omits a node", func(r *report) { r.Manifest = &ManifestMatch{Unrelated: []cluster.NodeID{4}} },

@@ -13,12 +13,18 @@ func removalJSON(result *RemovalReport) any {
 		NodeRemoval
 		Steps []report.Step `json:"steps"`
 	}
-	var joint any
+	var joint, roles any
 	if result.JointRemoval != nil {
 		joint = struct {
 			*JointRemoval
 			Steps []report.Step `json:"steps"`
 		}{result.JointRemoval, lists.Map(result.JointRemoval.Steps, report.NewStep)}
+	}
+	if result.RoleChange != nil {
+		roles = struct {
+			*RoleChange
+			Steps []report.Step `json:"steps"`
+		}{result.RoleChange, lists.Map(result.RoleChange.Steps, report.NewStep)}
 	}
 	nodes := lists.Map(result.Nodes, func(n NodeRemoval) node { return node{n, lists.Map(n.Steps, report.NewStep)} })
 	return struct {
@@ -26,6 +32,7 @@ func removalJSON(result *RemovalReport) any {
 		Health       diagnosis.HealthJSON `json:"health"`
 		Nodes        []node               `json:"nodes"`
 		JointRemoval any                  `json:"joint_removal,omitempty"`
+		RoleChange   any                  `json:"role_change,omitempty"`
 		Prohibition  string               `json:"prohibition,omitempty"`
-	}{result, diagnosis.NewHealthJSON(result.Status), nodes, joint, result.Current.Prohibition()}
+	}{result, diagnosis.NewHealthJSON(result.Status), nodes, joint, roles, result.Current.Prohibition()}
 }

@@ -157,12 +157,10 @@ func TestEvaluateRoleLosses_ConsidersOtherNodes(t *testing.T) {
 		cluster.RoleAdmin:          {given.All(given.LacksRole("admin", 1, 2, 3), given.Down(4)), BlockedByLastOfRole},
 	} {
 		t.Run(string(role), func(t *testing.T) {
-			match := ManifestMatch{
-				Started: []cluster.NodeID{1, 2, 3, 4, 5}, LostRoles: []RoleLoss{{Node: 5, Roles: []cluster.Role{role}}},
-			}
+			losses := []RoleLoss{{Node: 5, Roles: []cluster.Role{role}}}
 			capture := given.Cluster(t, drained(5), row.fact)
-			newRemovalChecker(capture, invariant.IdleRules(), []cluster.NodeID{5}).evaluateRoleLosses(&match)
-			if got := kindsOf(match.LostRoles[0].Blockers); !slices.Equal(got, blockerKinds{row.want}) {
+			newRemovalChecker(capture, invariant.IdleRules(), []cluster.NodeID{5}).evaluateRoleLosses(losses)
+			if got := kindsOf(losses[0].Blockers); !slices.Equal(got, blockerKinds{row.want}) {
 				t.Errorf("the blockers are %v, want %s", got, row.want)
 			}
 		})

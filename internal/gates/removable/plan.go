@@ -69,7 +69,8 @@ func blockersOfRegistered(removals []*NodeRemoval) (blockers []Blocker) {
 func (r *removalChecker) retirementGoal(removal *NodeRemoval) remedies.Goal {
 	list := retire.Node(r.capture.Snapshot, r.references, r.references.Lookup(removal.Node))
 	if removal.Class == cluster.Registered {
-		list = append(list, r.drainActions(r.capture.Nodes.Get(removal.Node), removal.Blockers)...)
+		node := r.capture.Nodes.Get(removal.Node)
+		list = slices.Concat(list, r.dataActions(node), r.drainActions(node, removal.Blockers))
 	}
 	return remedies.Goal{Actions: list}
 }
@@ -161,10 +162,9 @@ func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
 	return r.status.Has(health.LocalLogsLeft) || !lists.IsSubset(r.status.NodesWith(health.UnderReplicated), ids)
 }
 
-// drainActions returns the actions that take a registered node out of service. blockers are the
-// blockers of that node.
-func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) actions.List {
-	list := r.dataActions(node)
+// drainActions returns the actions that change the states of a registered node, so that the given
+// blockers of that node end.
+func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) (list actions.List) {
 	thisNode := message.Nodes(node.ID)
 	for _, b := range blockers {
 		switch b.Kind {

@@ -42,6 +42,9 @@ func Printable(result *RemovalReport, brief bool) page.Answer {
 		if result.Manifest != nil {
 			addManifestMatch(p, result.Manifest)
 		}
+		if result.RoleChange != nil {
+			addRoleChange(p, result.RoleChange)
+		}
 		if brief {
 			p.AddBlankLine()
 			header := []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}
@@ -104,14 +107,19 @@ func addManifestMatch(p *page.Page, match *ManifestMatch) {
 		p.AddLine("Not checked: the roles of ", wording.JoinAnd(match.UnknownRoles),
 			", which the manifest does not show. Set RESTATE_ROLES in it.")
 	}
-	if match.AddressCheck != "" {
-		p.AddLine(match.AddressCheck)
+}
+
+// addRoleChange adds the verdict on each node that gives up roles, and the plan for all of them.
+func addRoleChange(p *page.Page, change *RoleChange) {
+	if change.AddressCheck != "" {
+		p.AddParagraph(change.AddressCheck)
 	}
-	for _, loss := range match.LostRoles {
+	for _, loss := range change.Nodes {
 		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
 			removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict)))
 		addBlockers(p, "Blockers:", loss.Blockers)
 	}
+	p.AddStepsSection("Remediation", change.Steps)
 }
 
 // formatRemovalVerdict returns the verdict on removing a node or, if the removal is blocked, the

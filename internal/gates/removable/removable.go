@@ -46,10 +46,12 @@ type RemovalReport struct {
 	// command, which also takes the findings into account.
 	Current diagnosis.Verdict `json:"-"`
 	// RestartBans are the reasons not to restart or change the selected nodes, which therefore forbid
-	// their removal too. For a manifest, they include the bans for all nodes.
+	// their removal too. For a manifest or a role, they include the bans for all nodes.
 	RestartBans health.RestartBans `json:"-"`
 	// Manifest is nil unless a manifest selected the nodes.
 	Manifest *ManifestMatch `json:"manifest,omitempty"`
+	// RoleChange is nil unless nodes that stay in the cluster give up roles.
+	RoleChange *RoleChange `json:"-"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
 	Nodes []NodeRemoval `json:"-"`
 	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two of
@@ -199,22 +201,34 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID) 
 	r.recordNeededDeadNodes(ids...)
 	report := r.newReport(version, ids)
 	report.JointRemoval = r.evaluateJointRemoval(report.Nodes)
-	var steps []actions.Step
-	if report.JointRemoval != nil {
-		steps = slices.Clone(report.JointRemoval.Steps)
-	}
 	for i := range report.Nodes {
 		removal := &report.Nodes[i]
 		removal.RemainingRisk = r.remainingRisk(diagnosis.NodeList{removal.Node})
 		if !report.JointRemoval.includes(removal.Node) {
 			r.addSteps(removal)
 		}
+	}
+	r.stateExceptions(report)
+	return report
+}
+
+// stateExceptions makes the restart bans in report.Current name the exceptions that the steps of the
+// report need.
+func (r *removalChecker) stateExceptions(report *RemovalReport) {
+	if len(r.checked.RestartBans.Stated()) == 0 {
+		return
+	}
+	var steps []actions.Step
+	if report.JointRemoval != nil {
+		steps = append(steps, report.JointRemoval.Steps...)
+	}
+	for _, removal := range report.Nodes {
 		steps = append(steps, removal.Steps...)
 	}
-	if len(r.checked.RestartBans.Stated()) > 0 {
-		report.Current = r.checked.VerdictBeside(steps)
+	if report.RoleChange != nil {
+		steps = append(steps, report.RoleChange.Steps...)
 	}
-	return report
+	report.Current = r.checked.VerdictBeside(steps)
 }
 
 // recordMissingEvidence adds to r.undecided the missing evidence that affects every removal,

@@ -6,10 +6,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -39,32 +37,6 @@ type ManifestMatch struct {
 	AddressCheck string `json:"address_check,omitempty"`
 }
 
-// A RoleLoss is the verdict on restarting a node without some of its roles.
-type RoleLoss struct {
-	Node  cluster.NodeID `json:"node"`
-	Roles []cluster.Role `json:"roles"`
-	// Verdict is RemovalSafe, RemovalBlocked or RemovalUndecided.
-	Verdict RemovalVerdict `json:"verdict"`
-	// Blockers are those blockers of the node's removal that concern Roles.
-	Blockers []Blocker `json:"blockers"`
-}
-
-// blockersByRole lists the blockers that show that the cluster depends on a role of a node.
-// Measured with Restate 1.8.1: a voter that restarts without the metadata-server role stays a
-// voter, so the store lost its quorum after two of three restarts.
-var blockersByRole = map[cluster.Role][]BlockerKind{
-	cluster.RoleMetadataServer: {BlockedByMetadataMembership, BlockedByMetadataAddress},
-	cluster.RoleLogServer: {
-		BlockedByStorageState, BlockedByOpenNodeset, BlockedBySealedNodeset, BlockedByTrimmedNodeset,
-		BlockedByLogCapacity,
-	},
-	cluster.RoleWorker: {
-		BlockedByMissingSnapshot, BlockedByInactiveReplica, BlockedByWorkerState,
-		BlockedByReplicaSet, BlockedByNextReplicaSet,
-		BlockedByLeaderPin, BlockedByLeadershipFreeze, BlockedByLocalLoglet, BlockedByPartitionCapacity,
-	},
-}
-
 // NewScaleDownReport evaluates what a new compose file or Kubernetes manifest would take away from
 // the captured cluster: the registered nodes that it no longer starts, and the roles that it no
 // longer gives to the other nodes. manifest is that file, loaded as a capture. version and checks
@@ -76,35 +48,11 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 func NewScaleDownReport(
 	version string, capture, manifest *evidence.Capture, checks []*lint.Rule,
 ) (*RemovalReport, error) {
-	if _, err := diagnosis.ResolveNodeSelectors(capture, nil); err != nil {
-		return nil, err
-	}
-	if err := diagnosis.CheckNodesReadable(capture); err != nil {
+	if _, err := resolveReadableNodes(capture, nil); err != nil {
 		return nil, err
 	}
 	match := newManifestMatch(capture, manifest)
-	affected := slices.Clone(match.Dropped)
-	for _, loss := range match.LostRoles {
-		affected = append(affected, loss.Node)
-	}
-	slices.Sort(affected)
-	checker := newRemovalChecker(capture, checks, affected)
-	checker.selectLeaving(match.Dropped, match.nodesLosing(cluster.RoleMetadataServer))
-	checker.evaluateRoleLosses(&match)
-	if len(match.Dropped) == 0 { // otherwise the steps of the removal contain this check
-		match.AddressCheck = checker.addressCheck().String()
-	}
-	report := checker.evaluateRemovals(version, match.Dropped)
-	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
-	if len(affected) == 0 && isChecked { // no node is affected, so missing evidence does not matter
-		report.Undecided = []analyze.UndecidedPart{}
-		if checker.status.NeedsLiveState() { // except that live state may forbid the restarts
-			report.requireLiveState()
-		}
-	}
-	report.Manifest = &match
-	report.RestartBans = checker.checked.RestartBans // a new manifest may restart any node
-	return report, nil
+	return evaluateChange(version, capture, checks, &match, match.LostRoles), nil
 }
 
 // newManifestMatch compares manifest with the nodes of capture. If that fails, the result has the
@@ -121,55 +69,6 @@ func newManifestMatch(capture, manifest *evidence.Capture) ManifestMatch {
 	match.Dropped = analyze.OrEmpty(match.Dropped)
 	match.Unrelated = analyze.OrEmpty(match.Unrelated)
 	return match
-}
-
-// evaluateRoleLosses fills in the verdict and the blockers of each of match.LostRoles.
-func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
-	holders := make(map[cluster.Role]int) // after the change
-	for _, id := range slices.Concat(match.Started, match.Unrelated) {
-		for _, role := range r.capture.Nodes.Get(id).Roles {
-			holders[role]++
-		}
-	}
-	for _, loss := range match.LostRoles {
-		for _, role := range loss.Roles {
-			holders[role]--
-		}
-	}
-	for i := range match.LostRoles {
-		loss := &match.LostRoles[i]
-		all := r.collectBlockers(loss.Node)
-		blockers := blockerSummaries(lists.Filter(all, loss.isBlockedBy))
-		for _, role := range loss.Roles {
-			// a cluster with an external metadata store needs no metadata server
-			if holders[role] == 0 && role != cluster.RoleMetadataServer {
-				blockers.add(BlockedByLastOfRole, "no registered node keeps the role "+string(role))
-			}
-			if slices.Contains(statelessRoles, role) {
-				r.addLastRunningBlocker(&blockers, role, lists.SortedUnion(match.Dropped, match.nodesLosing(role)))
-			}
-		}
-		loss.Verdict = r.verdictFor(loss.Node, blockers)
-		loss.Blockers = analyze.OrEmpty(blockers)
-	}
-}
-
-// nodesLosing returns the nodes that the manifest still starts, but from which it takes away the
-// given role.
-func (m *ManifestMatch) nodesLosing(role cluster.Role) (ids []cluster.NodeID) {
-	for _, loss := range m.LostRoles {
-		if slices.Contains(loss.Roles, role) {
-			ids = append(ids, loss.Node)
-		}
-	}
-	return ids
-}
-
-// isBlockedBy reports whether a blocker of the node's removal concerns one of the lost roles.
-func (l *RoleLoss) isBlockedBy(blocker Blocker) bool {
-	return slices.ContainsFunc(l.Roles, func(role cluster.Role) bool {
-		return slices.Contains(blockersByRole[role], blocker.Kind)
-	})
 }
 
 // A workload is a container definition in a compose file or Kubernetes manifest, with the names of

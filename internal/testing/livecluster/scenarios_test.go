@@ -602,6 +602,7 @@ var scenarios = []scenario{
 		name: "scale-down-pinned", nodes: 4, run: removes("N4"),
 		setUp: runs("partitions placement set 0 --replicas N4,N1 --freeze maintenance", "partitions leadership pin 0 --node 4"),
 	},
+	{name: "logs-moved", nodes: 3, setUp: (*operator).addDedicatedLogServers, run: (*operator).moveLogsToDedicatedServers},
 	{name: "only-node-replaced", nodes: 1, run: removes("N1")},
 
 	// Clusters whose first node has Restate's defaults, and whose other nodes list only that node.

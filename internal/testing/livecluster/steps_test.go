@@ -247,6 +247,8 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		}
 	case actions.EnableScheduler:
 		op.enableScheduler(nodes)
+	case actions.DropRoles:
+		op.dropRoles(step)
 	case actions.AddLogServerRole:
 		op.addLogServerRole(nodes, step)
 	case actions.FixAddressPlaceholder, actions.EndMetadataMigration,

@@ -54,6 +54,7 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 		Health, Before, After Health
 		Nodes                 []struct{ Steps []report.Step }
 		JointRemoval          *struct{ Steps []report.Step } `json:"joint_removal"`
+		RoleChange            *struct{ Steps []report.Step } `json:"role_change"`
 	}
 	if err := json.Unmarshal(stdout.Bytes(), &output); err != nil {
 		return nil, fmt.Errorf("%v printed no report: %w: %s", question, err, &stderr)
@@ -66,6 +67,9 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 	case command == "check" && len(output.Captures) == 1:
 		answer.addCapture(&output.Captures[0])
 		answer.IsClear = answer.IsClear && answer.Health.isSound() && len(answer.Rules("error", "warning")) == 0
+	case command == "removable" && output.RoleChange != nil:
+		answer.Health = output.Health
+		answer.Steps = lists.Map(output.RoleChange.Steps, newStep)
 	case command == "removable" && output.JointRemoval != nil:
 		answer.Health = output.Health
 		answer.Steps = lists.Map(output.JointRemoval.Steps, newStep)
@@ -86,7 +90,7 @@ func newStep(s report.Step) Step {
 		Command: s.Command,
 		Branch:  actions.Branch(s.Branch),
 		Checks:  s.Checks,
-		Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes},
+		Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes, Roles: s.Args.Roles},
 	}
 	step.Do, step.Precondition, step.PreconditionCommand = s.Do, s.Precondition, s.PreconditionCommand
 	if s.Args.Replication != (cluster.Replication{}) {

@@ -39,6 +39,7 @@ type Step struct {
 type StepArgs struct {
 	Nodes       []cluster.NodeID `json:"nodes,omitempty"`
 	OtherNodes  []cluster.NodeID `json:"other_nodes,omitempty"`
+	Roles       []cluster.Role   `json:"roles,omitempty"`
 	Replication string           `json:"replication,omitempty"`
 }
 
@@ -52,7 +53,7 @@ func (s Step) Nodes() (ids []int) {
 
 // questionPattern matches a "restate-lint removable" command at the end of a command line. It also
 // accepts "-" as the capture, because some recordings pipe the capture into the command.
-var questionPattern = regexp.MustCompile(`restate-lint (removable \S+) (NEW-CAPTURE|-)$`)
+var questionPattern = regexp.MustCompile(`restate-lint (removable (?:--role \S+ )?\S+) (NEW-CAPTURE|-)$`)
 
 // Question returns the arguments of the restate-lint command with which the step asks for further
 // steps, or nil.
