@@ -84,7 +84,7 @@ var drainActions = []definition{
 	},
 	// RaiseReplication sets the replication of the logs to Args.Replication, which must not be weaker
 	// than the present one in any scope (node, zone or region). It also sets the replication of the
-	// partitions, unless that would lower it in some scope.
+	// partitions, unless that would lower it in some scope, or has to wait (see raisesPartitionsLater).
 	{
 		kind: actions.RaiseReplication, phase: phasePrepareRemoval, isMaintenance: true, changesPlacement: true,
 		createsReplicas: true,
@@ -117,18 +117,6 @@ var drainActions = []definition{
 		effect:   movesLogs,
 
 		replacesEverywhere: true,
-	},
-	// RaisePartitionReplication sets the partition replication to Args.Replication.
-	{
-		kind: actions.RaisePartitionReplication, phase: phasePrepareRemoval, isMaintenance: true, changesPlacement: true,
-		createsReplicas: true,
-
-		do:      "Raise the partition replication.",
-		command: "restatectl config set --partition-replication {replication}",
-
-		requires: requires(metadataIsWritable, storeIsRepaired, workersSuffice, partitionsCanBeRebuilt,
-			newReplicasKeepWrites),
-		effect: matchesWorkers,
 	},
 	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
 	// removed, or because the store has too few members.

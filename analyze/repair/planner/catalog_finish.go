@@ -96,6 +96,21 @@ var finishActions = []definition{
 		requires: slices.Concat(sealPreconditions, requires(returnedMembersAreUp)),
 		effect:   effects(movesLogs, widensNodesets),
 	},
+	// RaisePartitionReplication sets the partition replication to Args.Replication. It follows any trim:
+	// see raisesPartitionsLater.
+	{
+		kind: actions.RaisePartitionReplication, phase: phaseRejoin, isMaintenance: true, changesPlacement: true,
+		createsReplicas: true,
+
+		do:      "Raise the partition replication.",
+		command: "restatectl config set --partition-replication {replication}",
+
+		vary: varyRaisePartitionReplication,
+		requires: requires(metadataIsWritable, storeIsRepaired, workersSuffice, partitionsCanBeRebuilt,
+			newReplicasKeepWrites),
+		effect:   matchesWorkers,
+		omission: omittedWithRepair,
+	},
 
 	// AwaitActiveReplicas applies to Args.Partitions, whose new replicas have not caught up.
 	// Measured with Restate 1.8.1: a new replica waited forever for a record that only lost log

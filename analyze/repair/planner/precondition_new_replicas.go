@@ -2,6 +2,7 @@ package planner
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/durability"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/message"
@@ -67,6 +68,18 @@ func (m *model) partitionsLackingRecords(ids []cluster.PartitionID) []cluster.Pa
 func (m *model) mayLackRecordsOf(p *durability.Partition) bool {
 	withRole := lists.Filter(m.status.AwaitingRole, func(id cluster.NodeID) bool { return lists.HasSorted(m.repaired, id) })
 	return !m.snapshotted.includes(p.ID) && p.MayLackRecords(lists.SortedUnion(m.restoredDisks, withRole)...)
+}
+
+// raisesPartitionsLater reports whether a step that raises the replication to the given value must
+// leave the partitions to a step after the trim. That is so while an untrimmed segment has a member
+// that has lost its copies.
+//
+// A snapshot is not enough. Any restart can leave an old partition store on a worker, and Restate
+// loads no snapshot over a store until it meets a trim. The new replica reads that segment instead.
+func (m *model) raisesPartitionsLater(replication cluster.Replication) bool {
+	table := m.capture().Partitions
+	mayRaise := table == nil || table.Replication != replication && !m.lowersPartitionReplication(replication)
+	return mayRaise && m.mayHoldRecords(lists.Without(m.status.NodesWith(health.UnderReplicated), m.restoredDisks)...)
 }
 
 // mayAddNodeNow reports whether newNodeCanRead holds in the captured cluster. It is for advice that

@@ -45,3 +45,30 @@ func TestNewReplicasCanRead_Decisions(t *testing.T) {
 		{"a new node during an outage", given.All(lacksRecords, given.Down(2, 3)), nil, sim.Yes},
 	})
 }
+
+func TestRaisesPartitionsLater_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change func(*model)
+		copies uint8
+		want   bool
+	}{
+		{"two members removed", lacksRecords, nil, 3, true},
+		{"a snapshot covers the segment", given.All(lacksRecords, given.Snapshot(150)), nil, 3, true},
+		{"the partition replication is unknown",
+			given.All(lacksRecords, given.OnlyMetadata, given.Without(given.TableFile, given.EpochFile)), nil, 2, true},
+		{"no member removed", given.SealedOn(1, 4, 5), nil, 3, false},
+		{"the partitions have that replication", lacksRecords, nil, 2, false},
+		{"the partitions have a higher one", lacksRecords, nil, 1, false},
+		{"after the trim", lacksRecords, afterAction(actions.Action{Kind: actions.TrimLogs}), 3, false},
+		{"after the return of the old disks", lacksRecords, afterStep(actions.StartRemovedNode, 4, 5), 3, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			replication := cluster.Replication{Node: row.copies}
+			if got := modelOf(t, row.fact, row.change).raisesPartitionsLater(replication); got != row.want {
+				t.Errorf("raisesPartitionsLater(%v) = %t, want %t", replication, got, row.want)
+			}
+		})
+	}
+}

@@ -588,7 +588,8 @@ func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
 // passed on to place.
 //
 // If the step allows log servers to start with empty disks, those servers may lose records. If so,
-// complete also queues a trim of the logs whose nodesets list them.
+// complete also queues a trim of the logs whose nodesets list them. If the step raises only the
+// replication of the logs for now, complete queues that of the partitions.
 func (r *run) complete(action queuedAction, depth int) {
 	last := len(r.done) - 1
 	step := r.done[last]
@@ -596,6 +597,9 @@ func (r *run) complete(action queuedAction, depth int) {
 	if r.model.mayHoldRecords(emptied...) {
 		logs := r.model.segmentsOn(emptied).Logs()
 		r.enqueue(retire.TrimAction(r.model.capture().Snapshot, logs...), action.goals, last)
+	}
+	if action.Kind == actions.RaiseReplication && step.before.raisesPartitionsLater(action.Args.Replication) {
+		r.enqueue(actions.RaisePartitionReplication.For(action.Args), action.goals, last)
 	}
 	entry := definitionOf(action.Kind)
 	if entry.procedure != nil {

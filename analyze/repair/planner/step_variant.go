@@ -383,25 +383,42 @@ func (m *model) peerVerification(ids []cluster.NodeID) message.Message {
 	return message.Nodes(ids...).Format("A peer shows {nodes} as alive: `"+peerQuery+"`.", peer)
 }
 
-// varyRaiseReplication leaves --partition-replication out of the command if that option would lower
-// the replication of the partitions. If the partition table was not captured, it has the operator
-// check that instead.
+// varyRaiseReplication leaves --partition-replication out of the command if that option has to wait
+// for a trim, or would lower the replication of the partitions. If the partition table was not
+// captured, it has the operator check the latter.
 func varyRaiseReplication(entry *definition, model *model, args *message.Args) message.Message {
-	switch table := model.capture().Partitions; {
-	case table == nil:
-		entry.addOwnCheck(checkTemplate{
-			text:    "Check the partition replication, which the input does not show.",
-			command: "restatectl config get",
-			outcome: "If it is *, or exceeds {replication} in any scope, leave --partition-replication out of the command.",
-		})
-	case model.lowersPartitionReplication(args.Replication):
-		entry.do = "Raise the replication of the logs."
-		entry.command = "restatectl config set --log-replication {replication}"
-		if table.Replication.Copies() > 0 {
-			return message.New("The partitions keep {}, which {} would lower.", table.Replication, args.Replication)
-		}
+	lowers := model.lowersPartitionReplication(args.Replication)
+	if !lowers && !model.raisesPartitionsLater(args.Replication) {
+		entry.checkPartitionReplication(model, "leave --partition-replication out of the command.")
+		return nil
+	}
+	entry.do = "Raise the replication of the logs."
+	entry.command = "restatectl config set --log-replication {replication}"
+	if table := model.capture().Partitions; lowers && table.Replication.Copies() > 0 {
+		return message.New("The partitions keep {}, which {} would lower.", table.Replication, args.Replication)
 	}
 	return nil
+}
+
+// varyRaisePartitionReplication explains why the step comes after a trim, if it does.
+func varyRaisePartitionReplication(entry *definition, model *model, _ *message.Args) message.Message {
+	entry.checkPartitionReplication(model, "skip this step.")
+	if model.hasDone(actions.RaiseReplication) {
+		entry.reason = "Before the trim, a new replica could stall in an old segment."
+	}
+	return nil
+}
+
+// checkPartitionReplication has the operator check that the step would not lower the partition
+// replication, if the partition table was not captured. otherwise says what to do if it would.
+func (d *definition) checkPartitionReplication(model *model, otherwise message.Template) {
+	if model.capture().Partitions == nil {
+		d.addOwnCheck(checkTemplate{
+			text:    "Check the partition replication, which the input does not show.",
+			command: "restatectl config get",
+			outcome: "If it is *, or exceeds {replication} in any scope, " + otherwise,
+		})
+	}
 }
 
 // varyReplicateLogs adds a warning if the new replication keeps only one copy. It adds another if

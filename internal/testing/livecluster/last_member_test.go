@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/base/lists"
 )
 
@@ -18,34 +20,37 @@ import (
 func init() {
 	scenarios = append(scenarios, []scenario{
 		{
-			name: "one-of-two-members-removed", start: startWithSpareLogServers(1, false),
+			name: "one-of-two-members-removed", start: startWithSpareLogServers(1, partitions, false),
 			setUp: (*operator).removeSpareLogServers, run: survivesKillOfAll(actions.FlushReplicas),
 		},
 		{
-			name: "one-of-two-members-removed-whole-plan", start: startWithSpareLogServers(1, false),
-			setUp: (*operator).removeSpareLogServers, run: raisesReplicationAfterSnapshots,
+			name: "one-of-two-members-removed-whole-plan", start: startWithSpareLogServers(1, 8, false),
+			setUp: (*operator).removeSpareLogServers, run: raisesReplicationWithoutStall,
 		},
 		{
-			name: "two-of-three-members-removed", start: startWithSpareLogServers(2, false),
+			name: "two-of-three-members-removed", start: startWithSpareLogServers(2, partitions, false),
 			setUp: (*operator).removeSpareLogServers, run: survivesKillOfAll(actions.FlushReplicas),
 		},
 		{
-			name: "two-of-three-members-removed-with-repository", start: startWithSpareLogServers(2, true),
+			name: "two-of-three-members-removed-with-repository", start: startWithSpareLogServers(2, partitions, true),
 			setUp: (*operator).removeSpareLogServers, run: survivesKillOfAll(actions.SnapshotReplicas),
 		},
 	}...)
 }
 
-// startWithSpareLogServers returns the start of a cluster with the given replication. N1 to N3 have
-// all roles. As many further nodes as make a write quorum are only log servers.
-func startWithSpareLogServers(copies int, hasRepository bool) func(testing.TB, string) *Cluster {
+// startWithSpareLogServers returns the start of a cluster with the given replication and number of
+// partitions. N1 to N3 have all roles. As many further nodes as make a write quorum are only log servers.
+func startWithSpareLogServers(copies, partitionCount int, hasRepository bool) func(testing.TB, string) *Cluster {
 	return func(t testing.TB, settings string) *Cluster {
 		if !hasRepository {
 			settings = ""
 		}
 		roles := slices.Concat(slices.Repeat([][]string{allRoles}, 3), slices.Repeat([][]string{logServerRoles}, copies))
-		return startNodes(t, "1.8.1", nodesWithRoles(settings, roles),
+		c := newCluster(nil, t, "1.8.1", 0)
+		c.partitionCount = partitionCount
+		c.startNodes(nodesWithRoles(settings, roles),
 			"--log-replication", fmt.Sprint(copies), "--partition-replication", fmt.Sprint(copies))
+		return c
 	}
 }
 
@@ -60,7 +65,7 @@ func (op *operator) removeSpareLogServers() {
 	op.mustRun("nodes set-storage-state --storage-state read-only --nodes N1,N2")
 	op.Eventually("see the logs leave N1 and N2", func() error { return op.leave(1, 2) })
 	op.Eventually("see a record that N3 lacks", func() error {
-		op.Load(25 * partitions)
+		op.Load(25 * op.numPartitions())
 		op.writeRounds(2)
 		for _, s := range op.segmentsOn(3) {
 			if !s.isOpen {
@@ -91,7 +96,7 @@ func (op *operator) leave(ids ...int) error {
 	if !slices.ContainsFunc(op.segmentsOn(ids...), func(s segment) bool { return s.isOpen }) {
 		return nil
 	}
-	_, err := op.try("logs", "reconfigure", "--log-id", "0-3")
+	_, err := op.try("logs", "reconfigure", "--log-id", fmt.Sprint("0-", op.numPartitions()-1))
 	return errors.Join(errors.New("an open segment has such a member"), err)
 }
 
@@ -113,12 +118,31 @@ func survivesKillOfAll(kind actions.Kind) func(*operator) {
 	}
 }
 
-// raisesReplicationAfterSnapshots is the run that follows the whole plan under replication 1. No gate
-// may find a stuck replica, and each partition must end with two active ones.
-func raisesReplicationAfterSnapshots(op *operator) {
+// raisesReplicationWithoutStall is the run that follows the whole plan under replication 1. No gate
+// may find a stuck replica. The step that raises the partition replication must give each partition
+// two active replicas, without the help of a later step.
+func raisesReplicationWithoutStall(op *operator) {
+	hasRaised := false
 	op.mustNotStall = true
+	op.invariant = func() {
+		if hasRaised || !slices.ContainsFunc(op.recording, raisesPartitionReplication) {
+			return
+		}
+		hasRaised = true
+		op.within(waitTimeout/2, "see two active replicas of each partition", func() error {
+			return op.expect(`restatectl sql --json "SELECT partition_id, plain_node_id, replay_status, applied_log_lsn `+
+				`FROM partition_state"`, showsCount(`"active"`, 2*op.numPartitions()))
+		})
+		op.logf("all %d replicas are active", 2*op.numPartitions())
+	}
 	repairsDirectly("nodeset-removed-node")(op)
-	op.awaitReplicas()
-	op.awaitRow(fmt.Sprintf("(SELECT count(*) AS n FROM partition_state WHERE lower(replay_status) = 'active') WHERE n = %d",
-		2*partitions))
+	if !hasRaised {
+		productFault("no step has raised the partition replication")
+	}
+}
+
+func raisesPartitionReplication(entry *recording.Entry) bool {
+	return slices.ContainsFunc(entry.Taken, func(step recording.Step) bool {
+		return strings.Contains(step.Command, "--partition-replication")
+	})
 }

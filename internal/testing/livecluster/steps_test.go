@@ -310,7 +310,7 @@ func (op *operator) awaitEffect(step recording.Step) {
 	case actions.RaiseNodesetSize:
 		await("restatectl logs list", showsCount(fmt.Sprintf(`\[(N\d+(, )?){%d}\]`, len(op.nodes)), partitions))
 	case actions.RaiseReplication, actions.ReplicateLogs: // one line for each log, and the default
-		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), partitions+1))
+		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), op.numPartitions()+1))
 	case actions.RejoinMetadataStore:
 		await("restatectl status", showsNode(nodes[0], `:.* Member `))
 	case actions.TrimLogs:
