@@ -53,11 +53,14 @@ func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *Str
 
 // AwaitsMissingRecords reports whether a replica that is catching up needs records from log servers
 // that are down or have lost their copies. Either the replica is already stuck for that reason (see
-// StrandedReplica), or records that it has yet to read exist on no other member. In both cases its
-// server log shows no error, and a newer snapshot does not make it advance.
+// StrandedReplica and WaitsInTrimmedSegment), or records that it has yet to read exist on no other
+// member. In both cases its server log shows no error, and a newer snapshot does not make it advance.
 func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStatus) bool {
 	if stranded := e.PartitionState(processor.Partition).StrandedOn(processor.Node.ID); stranded != nil {
 		return len(stranded.Absent) > 0
+	}
+	if e.WaitsInTrimmedSegment(processor) {
+		return true
 	}
 	partition := e.Durability.Partition(processor.Partition)
 	readsLog := isFollowerBehind(processor) && processor.BrokenReason == "" &&
@@ -71,6 +74,24 @@ func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStat
 	}
 	absent, _ := e.absentMembers(segment)
 	return len(absent) > 0
+}
+
+// WaitsInTrimmedSegment reports whether the next record of a follower is trimmed, but its segment has a
+// lost member and is still in the log metadata. Measured with Restate 1.8.1: the follower does not
+// notice the trim, and loads a snapshot only after another trim has removed the segment.
+func (e *ClusterEvidence) WaitsInTrimmedSegment(processor *evidence.ProcessorStatus) bool {
+	partition, next := e.Durability.Partition(processor.Partition), processor.LastAppliedLSN+1
+	isBelowTrimPoint := partition.Log != nil && isFollowerBehind(processor) && next <= partition.TrimPoint()
+	if !isBelowTrimPoint || processor.BrokenReason != "" || e.AwaitsNewChain(processor) || e.IsHeadingForGap(processor) {
+		return false
+	}
+	for i := len(partition.Log.Segments) - 1; i >= 0; i-- {
+		if segment := &partition.Log.Segments[i]; segment.BaseLSN <= next {
+			_, hasLostMember := e.absentMembers(segment)
+			return hasLostMember
+		}
+	}
+	return false
 }
 
 // AwaitsNewChain reports whether a replica that is catching up is waiting for the nodes to load

@@ -445,15 +445,29 @@ func (t *triage) repairUnreadyReplicas(fault *health.Condition) actions.List {
 			partitions = append(partitions, cluster.PartitionID(logged.ID))
 		}
 	}
+	var trims actions.List
 	unexplained := lists.Without(fault.Nodes, explained)
 	if t.status.Service != health.Outage { // during an outage, no step frees such replicas
 		unexplained = lists.Filter(unexplained, func(node cluster.NodeID) bool {
 			return !t.onlyAwaitsMissingRecords(node, fault.Partitions)
 		})
+		trims = t.trimsForWaitingReplicas(fault.Partitions)
 	}
 	failing := message.Args{Partitions: lists.SortedUnion(partitions), Nodes: lists.SortedUnion(explained)}
-	return append(actions.FixReplicaError.UnlessEmpty(failing),
-		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...))...)
+	return slices.Concat(actions.FixReplicaError.UnlessEmpty(failing),
+		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...)), trims)
+}
+
+// trimsForWaitingReplicas returns another trim for each of the given partitions that has a replica
+// which waits in a trimmed segment.
+func (t *triage) trimsForWaitingReplicas(partitions []cluster.PartitionID) (trims actions.List) {
+	waits := func(replica evidence.ProcessorStatus) bool { return t.evidence.WaitsInTrimmedSegment(&replica) }
+	for _, id := range partitions {
+		if slices.ContainsFunc(t.snapshot.Live.ProcessorsOf(id), waits) {
+			trims = append(trims, retire.TrimAction(t.snapshot.Snapshot, t.evidence.Durability.Partition(id).Log.ID))
+		}
+	}
+	return trims
 }
 
 // onlyAwaitsMissingRecords reports whether missing log records are the only reason why the replicas
