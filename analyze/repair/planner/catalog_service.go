@@ -51,7 +51,7 @@ var serviceActions = []definition{
 	},
 	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
 	{
-		kind: actions.ReopenLogs, phase: phaseReopenLogs, isMaintenance: true, changesPlacement: true,
+		kind: actions.ReopenLogs, phase: phaseReopenLogs, planned: asOption, isMaintenance: true, changesPlacement: true,
 		do:           "Optionally, reconfigure {log names} to open a new segment now.",
 		command:      "restatectl logs reconfigure{logs}",
 		listsRanges:  true,

@@ -198,6 +198,8 @@ const (
 	// asFallback is for a step that the operator takes only in case a node does not start. A plan
 	// that ends early (see Plan.UpToNextCapture) still includes the step.
 	asFallback
+	// asOption is for a step that the operator may leave out, and for which no gate waits.
+	asOption
 	// inProcedure is for each step of a fixed procedure, a list of steps that the planner never
 	// reorders, merges or shortens. Only the first step of the procedure has preconditions.
 	inProcedure

@@ -235,16 +235,16 @@ func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.No
 	return !status.Evidence().Node(id).StorageState.IsOutOfService() && !slices.ContainsFunc(steps, repairs)
 }
 
-// StepsBefore returns the steps that the operator must take before steps[i], without fallbacks and
-// the steps of another branch. A pending step disappears from the plan of a later capture once it
-// is done. For an unverifiable step, no capture shows whether it is done.
+// StepsBefore returns the steps that the operator must take before steps[i], without options,
+// fallbacks and the steps of another branch. A pending step disappears from the plan of a later
+// capture once it is done. For an unverifiable step, no capture shows whether it is done.
 func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []actions.Step) {
 	for _, step := range steps[:i] {
 		entry := definitionOf(step.Action)
 		// Snapshots fail, and so stay in the plan, until the workers have restarted with a destination.
 		mayNeedRestart := step.Action == actions.CreateMissingSnapshots && steps[i].MayNeedUngatedRestarts
 		switch {
-		case !step.SharesPathWith(steps[i]), entry.planned == asFallback && !entry.savesReplicas():
+		case !step.SharesPathWith(steps[i]), entry.planned == asOption, entry.planned == asFallback && !entry.savesReplicas():
 		case step.Action == actions.CaptureOnNode: // health.Status.ExceptionFor decides which evidence a restart needs
 		case entry.leavesNoTrace(), mayNeedRestart, entry.savesReplicas(): // a capture may lack the durable LSNs
 			unverifiable = append(unverifiable, step)

@@ -83,14 +83,18 @@ func (d *definition) addStartCheck(model *model, step *actions.Step) {
 	check := checkTemplate{
 		text:    "Check that {nodes} {is|are} up, because this step needs {it|them}.",
 		command: statusCommand,
-		outcome: "If not, skip this step.",
+		outcome: "If not, skip this step",
 	}
 	if slices.ContainsFunc(model.neededStarts, model.status.IsImpaired) { // such a node was up all along
-		check.text, check.command = "Check that the report on a new capture shows no fault of {nodes}.", ""
+		check = checkTemplate{
+			text:    "Check a new capture.",
+			outcome: "If its report still shows a fault of {any}, skip this step",
+		}
 	}
 	if d.beginsSeal() && !model.canSealNow() {
-		check.outcome = "If not, skip this step: it would begin a seal that cannot finish, which stops the log."
+		check.outcome += ": it would begin a seal that cannot finish, which stops the log"
 	}
+	check.outcome += "."
 	step.Checks = append(step.Checks, actions.StartsSucceeded)
 	step.Preconditions = append(step.Preconditions, check.expand(message.Nodes(model.neededStarts...)))
 }
