@@ -106,8 +106,13 @@ func dataLossFinding(pass *diagnosis.Pass, node *snapshots.Node, nodesets nodere
 	}
 }
 
-// reportMarkedGone reports a node in the storage state gone.
+// reportMarkedGone reports a node in the storage state gone. That state is harmless on a node that
+// has dropped the log-server role, and is known to be in no nodeset.
 func reportMarkedGone(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) {
+	lacksRole := !node.HasRole(cluster.RoleLogServer) && !node.HasUnread(snapshots.FieldRoles)
+	if lacksRole && len(nodesets) == 0 && pass.Health.ShowsAllNodesets() {
+		return
+	}
 	finding := dataLossFinding(pass, node, nodesets)
 	says := lint.Predicate{
 		One:  "is marked as gone (its disk counts as lost), but log segments still need it",
