@@ -145,7 +145,8 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 		ranges[i].Severity = f.Severity
 		example := lint.Evidence{Subject: f.Subject, Message: f.Observed, Pos: f.Pos}
 		if own := slices.IndexFunc(f.Evidence, lint.Evidence.IsExample); own >= 0 {
-			example.Nodeset, example.Loglet = f.Evidence[own].Nodeset, f.Evidence[own].Loglet
+			row := &f.Evidence[own]
+			example.Nodeset, example.Loglet, example.Danger = row.Nodeset, row.Loglet, row.Danger
 		}
 		merged.Evidence = append(merged.Evidence, example)
 	}

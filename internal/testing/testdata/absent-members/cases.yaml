@@ -389,3 +389,15 @@
     captures.0.plan.0.action: add-log-server-role
     captures.0.plan.0.args.nodes: [N3]
   never: [roles of N2]
+
+# A new replica began with an old store, and waited in 3_0. The first trim left that segment in the chain.
+- run: check --steps replica-waits-in-trimmed-segment.tar.gz
+  exit: [1]
+  json: {'captures.0.plan.#.action': [trim-logs]}
+  says: ['1 log segment \(sealed\)', '(?m)^ +loglet 2_0', 'trimmed loglet 3_0']
+
+# Log 1 is sealed until its next write, so the plan begins with an optional step.
+- run: whatif --without N3 idle-log-sealed-during-repair.tar.gz
+  exit: [1]
+  says: [Exception]
+  never: [not even for the repair]
