@@ -113,6 +113,9 @@ type Block struct {
 	// IsHeadline marks a block that states the main result of an Answer. IsNested marks a block
 	// that belongs to the preceding list item.
 	IsHeadline, IsNested bool
+	// IsAlarm marks a headline that by itself tells the reader that the run does not pass, such as
+	// "NO: ..." or "WAIT: ...". A warning about the cluster that answers no question does not.
+	IsAlarm bool
 	// IsOutcome marks the block of AddOutcome.
 	IsOutcome bool
 	// IsProhibition marks a block that says what the operator must not do.
@@ -303,6 +306,9 @@ func (p *Page) AddPairsSection(title string, rows [][2]string) {
 		p.AddItem(2, width, row[0], row[1]).NoWrap = p.Width == 0
 	}
 }
+
+// MarkHeadline sets b.IsHeadline, and b.IsAlarm as given.
+func (b *Block) MarkHeadline(isAlarm bool) { b.IsHeadline, b.IsAlarm = true, isAlarm }
 
 // Headlines returns the plain text of the blocks marked IsHeadline. A page that is only a list has
 // none.

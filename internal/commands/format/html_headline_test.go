@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 )
 
@@ -27,6 +28,23 @@ func TestSplitHeadline(t *testing.T) {
 			}
 			if got := split.Heading.String() + split.Rest.String(); got != "Outage"+test.explanation {
 				t.Errorf("the split changed the headline to %q, want %q", got, "Outage"+test.explanation)
+			}
+		})
+	}
+}
+
+func TestAnswerBlocks_OnlyAnAlarmReplacesTheOutcome(t *testing.T) {
+	for name, test := range map[string]struct {
+		style   page.Style
+		isAlarm bool
+	}{"a plain alarm": {page.Plain, true}, "red, but no alarm": {page.Red, false}} {
+		t.Run(name, func(t *testing.T) {
+			p := new(page.Page)
+			headline := p.AddLine(test.style.Span("answer"))
+			headline.MarkHeadline(test.isAlarm)
+			blocks := answerBlocks(p, outcome.Outcome{State: outcome.Failed})
+			if got := blocks[0] == headline; got != test.isAlarm {
+				t.Errorf("answerBlocks() keeps the headline first: %t, want %t", got, test.isAlarm)
 			}
 		})
 	}

@@ -56,7 +56,7 @@ func (c *htmlCluster) setHeadline(verdict page.RichText) {
 }
 
 // answerBlocks returns the blocks of p, the page of an answer with the outcome o, with that outcome
-// at the top. Unless the run passes, a first headline that is not alarming gives way to the outcome.
+// at the top. Unless the run passes, a first headline that is no alarm gives way to the outcome.
 func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
 	stated, blocks := takeOutcome(p.Blocks)
 	if o.State == "" {
@@ -64,7 +64,7 @@ func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
 	}
 	first := max(slices.IndexFunc(blocks, func(b *page.Block) bool { return b.IsHeadline }), 0)
 	blocks[first].IsHeadline = true
-	switch isAlarm := isAlarming(blocks[first]); {
+	switch isAlarm := blocks[first].IsAlarm; {
 	case o.State == outcome.Passed, isAlarm && stated == nil:
 		return blocks
 	case isAlarm:
@@ -75,12 +75,4 @@ func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
 	}
 	heading := &page.Block{Kind: page.ParagraphBlock, Body: outcomeHeading(o.In(p.CaptureDir)), IsHeadline: true}
 	return slices.Insert(blocks, 0, heading)
-}
-
-// isAlarming reports whether a headline is red, or is an answer in amber, such as "WAIT: ...". A
-// headline with a label, such as "Current state:", describes the cluster and is no answer.
-func isAlarming(headline *page.Block) bool {
-	return slices.ContainsFunc(headline.Body, func(span page.Span) bool {
-		return span.Style == page.Red || span.Style == page.Amber && len(headline.Label) == 0
-	})
 }

@@ -28,7 +28,7 @@ func Printable(result *Report) page.Answer {
 
 func addUpgrade(p *page.Page, result *Report) {
 	p.MinSeverity = lint.Warning // so that the counts of nodesets match those of the check command
-	p.AddHeading(3, upgradeVerdict(result), describeProgress(result)).IsHeadline = true
+	p.AddHeading(3, upgradeVerdict(result), describeProgress(result)).MarkHeadline(result.Verdict != VerdictGo)
 	for _, item := range lists.Filter(result.Findings, qualifiesVerdict) {
 		p.AddLine(page.Amber.Span(item.Title))
 	}

@@ -106,7 +106,8 @@ func addSelection(p *page.Page, labels *selectionLabels, r *ReplicationReport, s
 	without := wording.If(len(r.AssumedDown) > 0, ", without "+wording.JoinAnd(r.AssumedDown))
 	addField := func(name, text string) { p.AddField(12, name, text) }
 	title := page.Bold.Span("replication " + replication + " for " + labels.purpose)
-	p.AddHeading(3, title, without, ": ", selectionVerdict(selection)).IsHeadline = r.Obstacle == ""
+	heading := p.AddHeading(3, title, without, ": ", selectionVerdict(selection))
+	heading.IsHeadline, heading.IsAlarm = r.Obstacle == "", selection.MayBeRejected || !selection.Possible
 	if len(selection.Shortfalls) > 0 {
 		addField("missing", "only "+wording.JoinAnd(selection.Shortfalls))
 	}

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
@@ -67,7 +68,8 @@ func addSurvey(p *page.Page, survey *FailureSurvey) {
 	if len(survey.AssumedDown) > 0 {
 		label = "Without " + wording.JoinAnd(survey.AssumedDown) + ", check would report"
 	}
-	diagnosis.AddLabelledVerdict(p, label, survey.Current).IsHeadline = isVerdictFirst
+	verdict := diagnosis.AddLabelledVerdict(p, label, survey.Current)
+	verdict.IsHeadline, verdict.IsAlarm = isVerdictFirst, survey.Current.Severity == lint.Error
 	if survey.Before.Basis == health.MetadataOnly {
 		p.AddLine("The survey assumes that all ", wording.If(len(survey.AssumedDown) > 0, "other "),
 			"nodes are up, which the capture does not show.")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
@@ -29,10 +30,10 @@ func addDiff(p *page.Page, diff *Diff) {
 	p.AddBlankLine()
 	statediff.AddWarnings(p, diff.Difference)
 	if diff.BeforeVerdict.WithCaveats() == diff.AfterVerdict.WithCaveats() {
-		addAlignedVerdict(p, "Before and after:", diff.AfterVerdict).IsHeadline = true
+		addAlignedVerdict(p, "Before and after:", diff.AfterVerdict).MarkHeadline(diff.AfterVerdict.Severity == lint.Error)
 	} else {
 		addAlignedVerdict(p, "Before:", diff.BeforeVerdict)
-		addAlignedVerdict(p, "After:", diff.AfterVerdict).IsHeadline = true
+		addAlignedVerdict(p, "After:", diff.AfterVerdict).MarkHeadline(diff.AfterVerdict.Severity == lint.Error)
 	}
 	report.AddMeanwhile(p, diff.Prohibition)
 	hasChanges := diff.HasChanges()

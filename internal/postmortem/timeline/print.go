@@ -85,11 +85,12 @@ func addTimeline(p *page.Page, tl *Timeline) {
 func addSummary(p *page.Page, tl *Timeline) {
 	s := tl.Summary
 	style := page.Bold
-	if s.Verdict != "" && tl.Incidents[0].rank() < rankBrief {
+	isAlarm := s.Verdict != "" && tl.Incidents[0].rank() < rankBrief
+	if isAlarm {
 		style = page.Red
 	}
 	rest := wording.JoinNonEmpty(" ", s.Why, s.Meanwhile)
-	p.AddLine(style.Span(s.Verdict+cmp.Or(s.Lead, s.Statement)), wording.If(rest != "", " "+rest)).IsHeadline = true
+	p.AddLine(style.Span(s.Verdict+cmp.Or(s.Lead, s.Statement)), wording.If(rest != "", " "+rest)).MarkHeadline(isAlarm)
 	width := 0
 	for _, stage := range s.Stages {
 		width = max(width, len(stage.Verb)+1)
