@@ -394,7 +394,7 @@
 - run: check --steps replica-waits-in-trimmed-segment.tar.gz
   exit: [1]
   json: {'captures.0.plan.#.action': [trim-logs]}
-  says: ['1 log segment \(sealed\)', '(?m)^ +loglet 2_0', 'trimmed loglet 3_0']
+  says: ['1 log segment \(sealed\)', '\] loglet 2_0', 'trimmed loglet 3_0']
 
 # Log 1 is sealed until its next write, so the plan begins with an optional step.
 - run: whatif --without N3 idle-log-sealed-during-repair.tar.gz
