@@ -393,7 +393,8 @@
 # A new replica began with an old store, and waited in 3_0. The first trim left that segment in the chain.
 - run: check --steps replica-waits-in-trimmed-segment.tar.gz
   exit: [1]
-  json: {'captures.0.plan.#.action': [trim-logs]}
+  json: {captures.0.plan.0.action: trim-logs}
+  never: [Search the server log]
   says: ['1 log segment \(sealed\)', '\] loglet 2_0', 'trimmed loglet 3_0']
 
 # Log 1 is sealed until its next write, so the plan begins with an optional step.
