@@ -101,7 +101,7 @@ func addAlternative(p *page.Page, other *Report) {
 	answer := " is blocked. See why with "
 	switch {
 	case other.Verdict == VerdictGo:
-		answer = " is still possible" + describeScope(other) + ". Read its steps and warnings first, with "
+		answer = " is still possible" + describeScope(other) + ". Read its steps first, with "
 	case other.lacksOnlyLiveState():
 		answer = " has no blocker in the metadata. Read its warnings first, with "
 	case other.Verdict == VerdictUnknown:
