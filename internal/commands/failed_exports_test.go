@@ -81,11 +81,28 @@ func TestCommands_DoNotSkipAFolderWithTheErrorOfAnExport(t *testing.T) {
 		`{"level":"warn","msg":"retrying"}` + "\nError: context deadline exceeded\n": 3,
 		"{\n  \"Error: \": \"a file of another tool\"\n}\n":                          0,
 		"/*\nUnauthorized copying is prohibited.\n*/\n{}\n":                          0,
-		"npm error code ENOLOCK\n":                                                   3,
+		"####\n# Authorized use only\n####\nError: transport error\n":                3,
+		"root@10.0.0.1: Permission denied (publickey).\n":                            3,
+		"[1 , 2]\n":                0,
+		"npm error code ENOLOCK\n": 3,
 	} {
 		addFile(t, "all/b/etcd.json", []byte(content))
 		for _, command := range []string{"check all/...", "golden check all/...", "timeline all"} {
 			expectRun(t, strings.Fields(command), wantCode)
 		}
 	}
+}
+
+func TestCheck_DoesNotTakeADateForTheNameOfAnExport(t *testing.T) {
+	healthy := healthyExportFS(t)
+	t.Chdir(t.TempDir())
+	if err := os.CopyFS("source", healthy); err != nil {
+		t.Fatal(err)
+	}
+	export := readFile(t, "source/nodes_config.json") + readFile(t, "source/bifrost_config.json")
+	addFile(t, "all/exports/2027-01-08.json", []byte(export))
+	addFile(t, "all/billing/2026-03-01.json", []byte(`{"total": 1}`))
+	expectRun(t, []string{"check", "all/..."}, 0)
+	addFile(t, "all/billing/2027-01-08.json", []byte(`{"total": 1}`))
+	expectRun(t, []string{"check", "all/..."}, 3, "rename")
 }

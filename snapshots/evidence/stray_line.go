@@ -15,6 +15,13 @@ var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+
 	`(?:Shared c|C)onnection to \S+ closed\.|Killed by signal 1\.|` +
 	`Cannot perform start session: EOF|Exiting session with sessionId: \S+|exit|logout|Script done on .*)$`)
 
+// lastPromptPattern matches the last prompt of any shell, by the character in which it ends.
+var lastPromptPattern = text.LazyRegexp(`^(?:[^<:]|:\S)*[$#%>❯➜](?: ?exit)?$`)
+
+// commandPattern matches the beginning of a command. Other text after a prompt is output: a saved prompt
+// does not end its line, so the error of the next export is appended to it.
+var commandPattern = text.LazyRegexp(`^ *(?:[a-z./~][^\s:]*(?: |$)|[A-Z_]+=)`)
+
 // FirstStrayLine returns the first line of output that is neither JSON, nor a shell prompt, nor the
 // closing line of a known tool, or "" if there is none. A bare number does not count as JSON, because it
 // may be an exit code. The line has no colors, and is cut at 1 KiB.
@@ -35,7 +42,9 @@ func FirstStrayLine(output []byte) string {
 		var line []byte
 		line, output, _ = bytes.Cut(output, []byte("\n"))
 		plain := text.Truncate(string(bytes.TrimSpace(line)), 1<<10)
-		if !closingLinePattern().MatchString(plain) && !pasted.HasPrompt([]byte(plain+" ")) {
+		typed, hasPrompt := pasted.CutPrompt(plain)
+		isPrompt := hasPrompt && commandPattern().MatchString(typed) || lastPromptPattern().MatchString(plain)
+		if !isPrompt && !closingLinePattern().MatchString(plain) {
 			return plain
 		}
 	}

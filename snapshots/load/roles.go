@@ -2,6 +2,7 @@ package load
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"path"
@@ -85,7 +86,7 @@ var (
 	errLFSPointer    = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
 	errFailedExport  = errors.New("looks like a failed export: its JSON files are empty, null or error messages")
 	errLacksMetadata = errors.New("looks like a failed export: it has no metadata, " +
-		"unlike the file of that name in a neighboring folder")
+		"unlike the file of that name in a neighboring folder. If it is no export, rename it")
 	errFailedDump = errors.New("named like a status dump, but empty or not JSON")
 )
 
@@ -221,12 +222,12 @@ func isFailedOutput(name string, head []byte) bool {
 		return false
 	}
 	content := bytes.TrimSpace(head)
-	return len(content) == 0 || string(content) == "null" || prosePattern().Match(content)
+	return len(content) == 0 || string(content) == "null" || prosePattern().Match(content) && !json.Valid(content)
 }
 
-// prosePattern matches the beginning of prose, colored text or HTML. Neither JSON, nor a comment in it,
-// nor the markup of a template begins in this way.
-var prosePattern = text.LazyRegexp(`^(?:\x1b|<[!?A-Za-z]|[-/[]?\w[\w/.-]*]?[: ]|[A-Z][a-z]+[.!]?(?:[\r\n]|$))`)
+// prosePattern matches the beginning of prose, colored text or HTML. Neither a comment in JSON nor the
+// markup of a template begins in this way.
+var prosePattern = text.LazyRegexp(`^(?:\x1b|<[!?A-Za-z]|[-/[]?\w[\w/.@-]*]?[: ]|[A-Z][a-z]+[.!]?(?:[\r\n]|$))`)
 
 // mayBeText reports whether a file should also be classified by its text, after roleBySignature has
 // given it the role r. The argument named is true if the user passed the file as a path argument.

@@ -3,10 +3,12 @@ package load
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/dated"
@@ -423,13 +425,20 @@ func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 }
 
 // hasProse reports whether f is a .json file outside all captures that has no evidence, but prose. That
-// may follow JSON, because etcdctl logs its retries in JSON before it fails.
+// may follow a login banner, or JSON, because etcdctl logs its retries in JSON before it fails.
 func (s *search) hasProse(f *file) bool {
 	if f.isTaken || path.Ext(f.path) != ".json" || f.role != roleOther {
 		return false
 	}
 	_, head := sniff(s.root.fsys, text.NewSource(s.root.fsys, f.path))
-	return prosePattern().Match(bytes.TrimSpace(head)) || prosePattern().MatchString(evidence.FirstStrayLine(head))
+	if head = bytes.TrimSpace(head); json.Valid(head) {
+		return false
+	}
+	lines := slices.Collect(bytes.Lines(head))
+	if bytes.IndexAny(head, "{[/") == 0 { // may be JSON with comments, whose later lines can be prose
+		lines = [][]byte{head, []byte(evidence.FirstStrayLine(head))}
+	}
+	return slices.ContainsFunc(lines, prosePattern().Match)
 }
 
 // isNamedLikeExport reports whether f, which belongs to no capture, has the name under which a sibling
@@ -441,11 +450,15 @@ func (s *search) isNamedLikeExport(f *file) bool {
 		!documents.IsOwnOutput(text.NewSource(s.root.fsys, f.path).Head(evidence.MaxTextSize))
 }
 
-// nameAmongSiblings returns the path of a file without its last folder, and without its date.
+// nameAmongSiblings returns the path of a file without its last folder, and without its date, unless
+// that is the whole name.
 func nameAmongSiblings(name string) string {
 	name = path.Join(name, "../..", path.Base(name))
 	parsed, _ := dated.Parse(name)
-	return cmp.Or(parsed.Series, name)
+	if strings.ContainsFunc(strings.TrimSuffix(path.Base(parsed.Series), ".json"), unicode.IsLetter) {
+		return parsed.Series
+	}
+	return name
 }
 
 // hasTakenFile reports whether a file in or below f belongs to a capture.

@@ -55,6 +55,12 @@ func HasPrompt(content []byte) bool {
 	return false
 }
 
+// CutPrompt returns line without the shell prompt at its start, and whether there is one.
+func CutPrompt(line string) (rest string, found bool) {
+	prompt := promptPattern().FindString(line)
+	return line[len(prompt):], prompt != ""
+}
+
 // Mask returns a copy of content in which margins, color codes and the summaries of queries are
 // replaced by spaces, so that the JSON in it can be parsed at its original offsets. It returns nil
 // if content has none of them.
