@@ -3,6 +3,7 @@ package commands_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -52,7 +53,13 @@ func TestCaptureScript_KeepsTheStoryOfEachSavedLog(t *testing.T) {
 				}
 				// A timeline would take the repetitions for restarts, so it gets only the last one.
 				lines := strings.SplitAfter(masked, "\n")
-				last := lines[len(lines)-1-strings.Count(log, "\n"):]
+				start, count := len(lines)-1-strings.Count(log, "\n"), strings.Count(log, "\n")
+				last := lines[start:]
+				// The mask of the secret may take only what precedes the first message, such as the banner.
+				const maxPreamble = 40
+				if count > maxPreamble && !slices.Equal(lines[start-count+maxPreamble:start], last[maxPreamble:count]) {
+					t.Errorf("in the copy of %s, the mask of the secret does not end at the next message", file)
+				}
 				addFile(t, copied+strings.TrimPrefix(file, original), []byte(strings.Join(last, "")))
 			}
 			asIs := strings.NewReplacer()
