@@ -22,7 +22,7 @@ var drainActions = []definition{
 	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
 	{
 		kind: actions.AddNode, phase: phasePrepareRemoval, starts: newServers, isMaintenance: true,
-		do:           "Add a replacement node: {}.",
+		do:           "Add enough replacement nodes: {}.",
 		verification: verifyAdded,
 
 		requires: requires(localSegmentsAreTrimmed),

@@ -69,6 +69,8 @@ func (m *model) describeRound(step *actions.Step, nodes []cluster.NodeID) action
 	}
 	add("Stop the node cleanly.", "")
 	switch { // editing a worker's file before its stop would hide that it still needs its restart
+	case step.Action == actions.DropRoles:
+		add("Change its roles.", "")
 	case step.Action != actions.ConfigureSnapshots:
 	case len(step.Args.Nodes) > 0 && m.keepsRepository():
 		add("Only now, give it those settings.", "")

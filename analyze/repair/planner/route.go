@@ -207,6 +207,9 @@ func (r route) setup() actions.Instruction {
 	} else if address == anyHost {
 		setup.Outcome = message.New(replaceHostInstruction)
 	}
+	if r.lacksAdmin {
+		setup.Outcome = setup.Outcome.Append(message.New("In a query, replace ADMIN-HOST with a running admin node."))
+	}
 	return setup
 }
 

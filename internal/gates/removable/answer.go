@@ -26,6 +26,10 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 			nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
 		}
 	}
+	role := "" // precedes the nodes, if the question names one role
+	if r.Manifest == nil && r.RoleChange != nil {
+		role = "the " + wording.JoinAnd(r.RoleChange.Nodes[0].Roles) + " role of "
+	}
 	// A change that takes no node and no role may be the one that repairs the cluster, so its health
 	// is no obstacle.
 	removesNodes := len(r.Nodes) > 0
@@ -42,7 +46,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case len(r.RestartBans) > 0:
 		return health.No, "do not change any node while a restart is forbidden."
 	case len(nodes[RemovalBlocked]) > 0:
-		return health.No, "the cluster still depends on " + r.nameServers(nodes[RemovalBlocked]...) + "."
+		return health.No, "the cluster still depends on " + role + r.nameServers(nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
 		return health.No, "the cluster cannot do without all of " + r.nameServers(r.JointRemoval.Nodes...) + "."
 	case len(nodes[RemovalUndecided]) == len(r.Nodes) && r.RoleChange == nil && r.areAllRemoved():
@@ -51,7 +55,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 			wording.Plural(len(r.Nodes), "it.", "them.")
 	case len(nodes[RemovalUndecided]) > 0 && !r.lacksOnlyLiveState:
 		undecided := wording.JoinOr(nodes[RemovalUndecided])
-		return health.Undecided, "the capture does not show whether the cluster depends on " + undecided + "."
+		return health.Undecided, "the capture does not show whether the cluster depends on " + role + undecided + "."
 	// a node that no StatefulSet names may belong to one that the change deletes
 	case manifest.Unknown != "" || len(manifest.Unrelated)+len(manifest.UnknownRoles) > 0:
 		return health.Undecided, "the manifest does not show what would become of every node."
@@ -61,6 +65,8 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.Undecided, "nothing in the metadata blocks the change."
 	case !removesNodes && len(r.Undecided) > 0:
 		return health.Undecided, "a part of the cluster was not checked."
+	case r.Manifest == nil && r.RoleChange != nil:
+		return health.Yes, "nothing depends on " + role + r.nameServers(nodes[RemovalSafe]...) + "."
 	case !removesNodes:
 		return health.Yes, "the change takes no node or role that the cluster depends on."
 	}

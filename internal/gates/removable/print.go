@@ -2,6 +2,7 @@ package removable
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
@@ -11,6 +12,7 @@ import (
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 var removalVerdictStyles = map[RemovalVerdict]page.Style{
@@ -43,7 +45,7 @@ func Printable(result *RemovalReport, brief bool) page.Answer {
 			addManifestMatch(p, result.Manifest)
 		}
 		if result.RoleChange != nil {
-			addRoleChange(p, result.RoleChange)
+			addRoleChange(p, result.RoleChange, result.Status.Evidence().Capture)
 		}
 		if brief {
 			p.AddBlankLine()
@@ -99,6 +101,10 @@ func addManifestMatch(p *page.Page, match *ManifestMatch) {
 	default:
 		p.AddParagraph(name, " removes no node: it still starts ", wording.JoinAnd(match.Started), ".")
 	}
+	if len(match.Dropped) > 0 && len(match.LostRoles) > 0 {
+		p.AddLine("It also takes roles away. Remove the nodes first, with a manifest that keeps these roles, " +
+			"and then ask about this one again.")
+	}
 	if len(match.Unrelated) > 0 {
 		p.AddLine("Not checked: ", wording.JoinAnd(match.Unrelated),
 			", which no StatefulSet of the manifest would start with any number of replicas.")
@@ -110,15 +116,17 @@ func addManifestMatch(p *page.Page, match *ManifestMatch) {
 }
 
 // addRoleChange adds the verdict on each node that gives up roles, and the plan for all of them.
-func addRoleChange(p *page.Page, change *RoleChange) {
+func addRoleChange(p *page.Page, change *RoleChange, capture *evidence.Capture) {
 	if change.AddressCheck != "" {
 		p.AddParagraph(change.AddressCheck)
 	}
 	for _, loss := range change.Nodes {
+		hasRole := slices.ContainsFunc(loss.Roles, capture.Nodes.Get(loss.Node).HasRole)
 		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
-			removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict)))
+			removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict)), wording.If(!hasRole, " (it does not have that role now)"))
 		addBlockers(p, "Blockers:", loss.Blockers)
 	}
+	addRemovalWarning(p, change.RemainingRisk)
 	p.AddStepsSection("Remediation", change.Steps)
 }
 

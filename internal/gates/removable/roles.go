@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/repair/planner"
@@ -27,8 +28,11 @@ type RoleChange struct {
 	Nodes []RoleLoss `json:"nodes"`
 	// AddressCheck is as in ManifestMatch.
 	AddressCheck string `json:"address_check,omitempty"`
+	// RemainingRisk is nil unless a node gives up the role of a log server or of a metadata server.
+	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
 	// Steps is one plan for all of Nodes. It restarts them if the answer of the report is yes.
-	// Otherwise it frees their roles, and ends by asking again.
+	// Otherwise it frees their roles, and ends by asking again. It is empty if the same manifest also
+	// removes nodes, because two plans would each count on the nodes that the other one changes.
 	Steps []actions.Step `json:"-"`
 }
 
@@ -66,7 +70,8 @@ var shortageByRole = map[cluster.Role]BlockerKind{
 // already given up the role gets a verdict too, because the cluster may still need it in that role.
 //
 // The other arguments and the errors are those of NewRemovalReport. It is also an error if a
-// selected node is not registered, or if an entry of the nodes configuration is unreadable.
+// selected node is not registered or has no other role, or if an entry of the nodes configuration is
+// unreadable.
 func NewRoleReport(
 	version string, capture *evidence.Capture, checks []*lint.Rule, role cluster.Role, selectors []string,
 ) (*RemovalReport, error) {
@@ -78,6 +83,8 @@ func NewRoleReport(
 	for _, id := range ids {
 		if capture.Nodes.Class(id) != cluster.Registered {
 			return nil, fmt.Errorf("%v is not registered, so it has no role to drop", id)
+		} else if slices.Equal(capture.Nodes.Get(id).Roles, []cluster.Role{role}) {
+			return nil, fmt.Errorf("%s is the only role of %v: to take the node out, ask without --role", role, id)
 		}
 		losses = append(losses, RoleLoss{Node: id, Roles: []cluster.Role{role}})
 	}
@@ -121,10 +128,11 @@ func evaluateChange(
 	if len(losses) == 0 {
 		return report
 	}
-	report.RoleChange = &RoleChange{Nodes: losses}
-	if len(dropped) == 0 { // otherwise the steps of the removal contain this check
-		report.RoleChange.AddressCheck = checker.addressCheck().String()
+	report.RoleChange = &RoleChange{Nodes: losses, RemainingRisk: checker.riskAfterRoleLosses(losses)}
+	if len(dropped) > 0 {
+		return report
 	}
+	report.RoleChange.AddressCheck = checker.addressCheck().String()
 	if match != nil {
 		match.AddressCheck = report.RoleChange.AddressCheck
 	}
@@ -177,6 +185,30 @@ func (r *removalChecker) roleShortages(role cluster.Role, leaving diagnosis.Node
 		r.addLastRunningBlocker(&summaries, role, leaving)
 	}
 	return summaries
+}
+
+// riskAfterRoleLosses returns the value of RoleChange.RemainingRisk. For each of the two roles, a node
+// that gives it up counts as removed.
+func (r *removalChecker) riskAfterRoleLosses(losses []RoleLoss) *RemainingRisk {
+	without := func(role cluster.Role) *RemainingRisk {
+		if ids := nodesLosing(losses, role); len(ids) > 0 {
+			return r.remainingRisk(lists.SortedUnion(r.removed, ids))
+		}
+		return nil
+	}
+	logs, metadata := without(cluster.RoleLogServer), without(cluster.RoleMetadataServer)
+	if logs == nil && metadata == nil {
+		return nil
+	}
+	risk := new(RemainingRisk)
+	if logs != nil {
+		risk.CriticalForWrites = logs.CriticalForWrites
+	}
+	if metadata != nil {
+		risk.CriticalForMetadata = metadata.CriticalForMetadata
+	}
+	risk.Warning = r.describeRisk(risk, new(sim.Budget))
+	return risk
 }
 
 // isBlockedBy reports whether a blocker of the node's removal concerns one of the lost roles.

@@ -81,3 +81,46 @@ func TestNewRoleReport_Decisions(t *testing.T) {
 		})
 	}
 }
+
+func TestNewRoleReport_RefusesOnlyRole(t *testing.T) {
+	capture := given.Cluster(t, drained(5))
+	capture.Nodes.Get(5).Roles = []cluster.Role{cluster.RoleLogServer}
+	if _, err := NewRoleReport("1", capture, invariant.IdleRules(), cluster.RoleLogServer, []string{"N5"}); err == nil {
+		t.Error("NewRoleReport() lets a node drop its only role, want an error")
+	}
+}
+
+// A removal and a change of roles in one manifest get one verdict, and only the plan of the removal.
+func TestEvaluateChange_PlansOneChangeAtATime(t *testing.T) {
+	var losses []RoleLoss
+	for id := range cluster.NodeID(4) {
+		losses = append(losses, RoleLoss{Node: id + 1, Roles: []cluster.Role{cluster.RoleAdmin}})
+	}
+	match := &ManifestMatch{Dropped: []cluster.NodeID{5}, LostRoles: losses}
+	report := evaluateChange("1", given.Cluster(t, drained(5)), invariant.IdleRules(), match, losses)
+	if answer, _ := report.Decide(); answer != health.No || len(report.RoleChange.Steps) > 0 {
+		t.Errorf("the answer is %s, with %d steps for the roles, want no, with none", answer, len(report.RoleChange.Steps))
+	}
+}
+
+// A role leaves the same single points of failure as a removal, but only in the function that it serves.
+func TestNewRoleReport_NamesRemainingRisk(t *testing.T) {
+	capture := given.Cluster(t, drained(5))
+	for role, want := range map[cluster.Role]string{
+		cluster.RoleMetadataServer: "After the removal, losing N1 or N2 would break the metadata quorum.",
+		cluster.RoleLogServer:      "After the removal, losing N1 or N2 would prevent new log segments.",
+		cluster.RoleWorker:         "",
+	} {
+		report, err := NewRoleReport("1", capture, invariant.IdleRules(), role, []string{"N3", "N4", "N5"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		if risk := report.RoleChange.RemainingRisk; risk != nil {
+			got = risk.Warning
+		}
+		if got != want {
+			t.Errorf("the warning for %s is %q, want %q", role, got, want)
+		}
+	}
+}

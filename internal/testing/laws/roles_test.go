@@ -50,7 +50,8 @@ func TestRemovable_RoleAgreesWithManifest(t *testing.T) {
 				roles = roles[len(isCompared)%len(roles):][:1]
 			}
 			for _, role := range roles {
-				ids := snapshots.NodeIDs(capture.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(role) }))
+				mayDrop := func(n *snapshots.Node) bool { return n.HasRole(role) && len(n.Roles) > 1 }
+				ids := snapshots.NodeIDs(capture.Nodes.Registered(mayDrop))
 				if len(ids) == 0 {
 					continue
 				}
@@ -92,7 +93,7 @@ func compareWithManifest(t *testing.T, capture *evidence.Capture, role cluster.R
 		return ""
 	}
 	answer, reason := byRole.Decide()
-	if other, otherReason := byManifest.Decide(); answer != other || reason != otherReason {
+	if other, otherReason := byManifest.Decide(); answer != other {
 		t.Errorf("%s: the answer is %s (%s), but %s (%s) for a manifest: %+v", question, answer, reason, other, otherReason, byManifest.Manifest)
 		return answer
 	}
@@ -111,8 +112,8 @@ func compareWithManifest(t *testing.T, capture *evidence.Capture, role cluster.R
 	if has(actions.StopNodes) || has(actions.RemoveNodes) {
 		t.Errorf("%s: a step takes a node out of the cluster", question)
 	}
-	if has(actions.DropRoles) && answer != health.Yes {
-		t.Errorf("%s: a step drops the role, although the answer is %s", question, answer)
+	if drops := has(actions.DropRoles); drops != (answer == health.Yes) {
+		t.Errorf("%s: the answer is %s, but whether a step drops the role is %t", question, answer, drops)
 	}
 	return answer
 }

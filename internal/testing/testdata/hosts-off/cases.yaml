@@ -186,4 +186,4 @@
 - run: removable N1 only-copy-drained-beside-a-leader/capture.tar.gz
   exit: [1]
   says: ['existing data directory', 'OR, if']
-  never: ['(?s)OR, if.*(worker-state draining|storage-state read-only|Add a replacement node|Start another node)']
+  never: ['(?s)OR, if.*(worker-state draining|storage-state read-only|Add enough replacement nodes|Start another node)']
