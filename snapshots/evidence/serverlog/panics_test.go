@@ -69,6 +69,23 @@ func TestUnresolvedErrors_QuotesThePanicBehindAnExit(t *testing.T) {
 	}
 }
 
+func TestQuoteFailure_MasksBacktickedDataInAPanic(t *testing.T) {
+	for payload, want := range map[record]string{
+		"byte index 30 is out of bounds of `my hunter secret`": "byte index 30 is out of bounds of …",
+		"cannot slice `my `hunter` secret` here":               "cannot slice … here",
+		"cannot slice `my hunter\nsecret` here":                "cannot slice … here",
+		"cannot slice `my hunter":                              "cannot slice …",
+		"cannot slice `my: Connection refused secret`":         "cannot slice …",
+		"called `Option::unwrap()` on a `None` value":          "called Option::unwrap() on a None value",
+		"called `Result::unwrap()` on an `Err` value: `fish`":  "called Result::unwrap() on an Err value: …",
+		"assertion `left == right` failed":                     "assertion left … right failed",
+	} {
+		if got := payload.quoteFailure(Panicked); got != want {
+			t.Errorf("quoteFailure(%q) = %q, want %q", payload, got, want)
+		}
+	}
+}
+
 func TestUnresolvedErrors_QuotesAPanicInEachFormat(t *testing.T) {
 	for name, log := range map[string]string{
 		"json": `{"timestamp":"2026-12-22T07:00:01.000000Z","level":"ERROR","fields":{"message":"A panic occurred",` +

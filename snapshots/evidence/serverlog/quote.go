@@ -92,6 +92,13 @@ func maskValues(message string) string {
 	return quotedValuePattern().ReplaceAllString(message, "$1…")
 }
 
+// maskBackticks hides what a panic quotes in backticks, such as the string that it could not slice.
+// That text may contain backticks itself, so the mask extends to the last one. The names in Rust's
+// standard panics stay.
+func maskBackticks(payload string) string {
+	return backtickedPattern().ReplaceAllString(rustNamePattern().ReplaceAllString(payload, "$1"), "…")
+}
+
 // maskCredentials replaces the word after a label such as "password" with "…".
 func maskCredentials(message string) string {
 	return replaceUnless(credentialPattern(), prosePattern(), message, "$1…")
@@ -144,6 +151,8 @@ var (
 	quotedValuePattern  = text.LazyRegexp(`([ (])\\?"[^",}\n][^"\n]*"(?:\w[^\s"]*)?`)
 	singleQuotedPattern = text.LazyRegexp(`(\w*[ (=:\[])'[^'\s][^'\n]*'(\B)`)
 	quotedNamePattern   = text.LazyRegexp(`^(?i:cluster|node|name|version) `)
+	backtickedPattern   = text.LazyRegexp("(?s)`(.*`|.*)")
+	rustNamePattern     = text.LazyRegexp("`" + `([A-Z]\w*::\w+\(\)|Poll::Ready|None|Ok|Err|async fn|left [=!]= right)` + "`")
 	// urlPattern matches a URL from "://" on. A mistyped URL may have any character in its password,
 	// so after "user:" the password extends to the last "@" of the clause. If the text after the colon
 	// cannot be a port number, the password may also extend to a later "@", or to a "/".
