@@ -2,6 +2,7 @@ package timeline_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -144,6 +145,45 @@ func TestCause_PanicEndsTheLogOfACrashedProcess(t *testing.T) {
 			})...))
 			if got := tl.Nodes[0].Downtimes[0].Reason; got != test.want {
 				t.Errorf("Reason = %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestEvents_PanicBelongsToItsProcess(t *testing.T) {
+	const (
+		start  = " INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n1"
+		panics = " ERROR tracing_panic: A panic occurred panic.payload="
+		exits  = " ERROR restate_core::task_center: Shutting down: task 18 panicked: Any { .. }"
+	)
+	for name, test := range map[string]struct {
+		lines []string
+		want  string
+	}{
+		"an exit and a failed start": {
+			[]string{"20" + panics + "one", "21" + exits, "30" + start, "31" + panics + "two", "32" + exits},
+			"exited: panic 'one'; exited at startup: panic 'two'",
+		},
+		"a crash and a failed start": {
+			[]string{"20" + panics + "one", "30" + start, "31" + panics + "two", "32" + exits},
+			"had crashed unobserved: panic 'one'; exited at startup: panic 'two'",
+		},
+		"the log ends in a panic": {
+			[]string{"30" + start, "31" + panics + "two"},
+			"had crashed unobserved; exited at startup: panic 'two'",
+		},
+		"two failed starts": {
+			[]string{"30" + start, "31" + panics + "one", "40" + start, "41" + panics + "two", "42" + exits},
+			"exited at every startup: panic 'one', and later: panic 'two'; had crashed unobserved",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, e := range timeline.New(readLog(t, append([]string{becameLeaderLine}, test.lines...)...)).Events {
+				got = append(got, regexp.MustCompile(` \(\S+\)`).ReplaceAllString(e.Description, ""))
+			}
+			if got := strings.Join(got, "; "); got != test.want {
+				t.Errorf("the events are %q, want %q", got, test.want)
 			}
 		})
 	}

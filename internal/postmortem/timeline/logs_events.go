@@ -100,12 +100,15 @@ func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (lis
 	why := reasonSuffix(downtime.Reason, downtime.QuotedFrom)
 	var backAfter, upgradedAt Time
 	if downtime.FailedStarts > 0 {
-		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
-			wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
+		first, last := downtime.firstStart, downtime.lastStart
+		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s%s",
+			wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), first.suffix(),
+			wording.If(last.reason != first.reason, ", and later"+last.suffix()))
 		e.LastTime = max(downtime.To, downtime.FirstFailedStart)
 		e.Count = downtime.FailedStarts
 		list = append(list, e)
-		why = "" // the reason belongs to the failed starts
+		// An error that the starts repeat is stated once. Each panic has a place of its own.
+		why = wording.If(downtime.exit.isPanic || downtime.exit.reason != first.reason, downtime.exit.suffix())
 	}
 	switch {
 	// The failed starts have an event of their own, so do not mention a start here.

@@ -35,7 +35,21 @@ type Downtime struct {
 	// runningBy is the time of the first sign of life of a process whose start no log shows, or 0. The
 	// downtime may have ended at any earlier time.
 	runningBy Time
+	// exit is why the process ended whose end began the downtime. firstStart and lastStart are why the
+	// first and the last failed start with a known reason did.
+	exit, firstStart, lastStart exitReason
 }
+
+// An exitReason is the logged reason for the end of one process, or the zero value if there is none.
+type exitReason struct {
+	startedAt  Time // identifies the process
+	at         Time
+	reason     serverlog.Reason
+	quotedFrom string
+	isPanic    bool
+}
+
+func (r exitReason) suffix() string { return reasonSuffix(r.reason, r.quotedFrom) }
 
 // beginning returns the bounds of the time at which the downtime began.
 func (d *Downtime) beginning() Window {
@@ -45,11 +59,21 @@ func (d *Downtime) beginning() Window {
 	return exactly(d.From)
 }
 
-// recordReason takes the reason of d from the given message, unless d already has one.
-func (d *Downtime) recordReason(exit message) {
-	if d.Reason == "" {
-		d.Reason, d.QuotedFrom = exit.shownReason(), exit.quotedFrom()
+// recordReason takes the reason for the end of a process from m, unless that process has one. A
+// failed start must have been counted before.
+func (d *Downtime) recordReason(m message) {
+	r := exitReason{m.Process.FirstTime, m.Time, m.shownReason(), m.quotedFrom(), m.IsPanic}
+	switch {
+	case r.reason == "":
+	case d.FailedStarts == 0 || r.at < d.FirstFailedStart:
+		d.exit = cmp.Or(d.exit, r)
+	case d.firstStart.reason == "" || r.at < d.firstStart.at:
+		d.firstStart, d.lastStart = r, cmp.Or(d.lastStart, r)
+	case r.at > d.lastStart.at && r.startedAt != d.lastStart.startedAt:
+		d.lastStart = r
 	}
+	first := cmp.Or(d.exit, d.firstStart)
+	d.Reason, d.QuotedFrom = first.reason, first.quotedFrom
 }
 
 // shownReason returns the reason of m for a report. A panic is quoted even if its reason is known.
@@ -225,12 +249,19 @@ func (ns *nodeStates) collectDowntimes() (all []Downtime) {
 func (n *nodeHistory) explainByFinalPanic(d *Downtime) {
 	since := cmp.Or(d.lastAlive, d.From) - timeTolerance
 	if d.Cause != Crashed {
-		since = cmp.Or(d.FirstFailedStart, d.end())
+		since = d.From
 	}
 	for _, m := range firstMessagesBetween(n.ownMessages[serverlog.Panicked], since, d.end()) {
-		if m.IsPanic {
-			d.recordReason(m)
+		isLaterProcess := m.Process.HasStart && m.Process.FirstTime >= d.From
+		if !m.IsPanic || !isLaterProcess && d.Cause != Crashed {
+			continue
 		}
+		if isLaterProcess && (d.FailedStarts == 0 || d.unprovenStart == m.Process.FirstTime) {
+			to := d.To // a still later process may have ended the downtime
+			d.recordFailedStart(m.Time)
+			d.To = to
+		}
+		d.recordReason(m)
 	}
 }
 
