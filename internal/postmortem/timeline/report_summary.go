@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A Summary is the beginning of a report. Verdict, Statement, Why and Meanwhile form the headline.
@@ -78,7 +79,7 @@ func (t *Timeline) summarize(caveats []string) Summary {
 			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
 	}
 	s.Restore = t.describeRestores()
-	s.addRemarks(wording.If(t.SharesName, namesakeRemark), t.describeUnloggedRestart())
+	s.addRemarks(t.describeFinalPanics(), wording.If(t.SharesName, namesakeRemark), t.describeUnloggedRestart())
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
 		s.addRemarks("The input does not show the start of " + wording.Count(count, "incident") +
 			" seen after the selected time.")
@@ -152,6 +153,29 @@ func (t *Timeline) describeLastingOutage() string {
 		}
 	}
 	return ""
+}
+
+// describeFinalPanics returns a remark on the nodes that are down after a panic when the server logs
+// end, or "". It quotes each panic once, and omits a node that the headline names as its only cause.
+func (t *Timeline) describeFinalPanics() string {
+	final := func(d Downtime) exitReason { return cmp.Or(d.lastStart, d.exit) }
+	down := lists.Filter(t.logged.downtimes, func(d Downtime) bool { return d.To == 0 && final(d).isPanic })
+	if len(down) == 0 || t.To < t.logged.span.To || t.To < t.From {
+		return ""
+	}
+	if len(t.Incidents) > 0 && len(down) == 1 && down[0].FailedStarts == 0 {
+		if o := t.Incidents[0].logged; o != nil && slices.Equal(o.causes, down) {
+			return ""
+		}
+	}
+	var clauses []string
+	for _, same := range lists.GroupBy(down, func(d Downtime) serverlog.Reason { return final(d).reason }) {
+		clauses = append(clauses, wording.JoinAnd(nodeFailures(same).names())+" down after the "+
+			string(final(same[0]).reason)+wording.Parenthesize(final(same[0]).quotedFrom))
+	}
+	lacksQuorum := len(t.Nodes) > 1 && slices.ContainsFunc(t.MetadataQuorumLosses, func(i Interval) bool { return i.To == 0 })
+	return "The logs end " + wording.If(lacksQuorum, "without a metadata quorum, and ") + "with " +
+		strings.Join(clauses, ", and with ") + "."
 }
 
 // newStage returns a stage with the given verb that states when the incident i began, and its

@@ -1368,7 +1368,9 @@
 # An upgrade from 1.7.12 to 1.8.1. A partition panics on a delayed call, which makes the runtime panic, and then both servers exit.
 - run: timeline outages/delayed-call-crashes-two-nodes.tar.zst
   exit: [0]
-  says: ['n2 exited: panic .Invocation have started., which means that a delayed call[^(]*\(\S*n2\.log:148\)']
+  says:
+    - 'n2 exited: panic .Invocation have started., which means that a delayed call[^(]*\(\S*n2\.log:148\)'
+    - 'The logs end without a metadata quorum, and with n2 and n3 down after the panic .Invocation have started.'
   never: ['must not panic', 'runtime panicked']
 
 # N4 stopped 17 s before an outage, which began with a seal that needed N4. It had left for good before the later outages.
