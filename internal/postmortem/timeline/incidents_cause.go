@@ -91,6 +91,10 @@ func (t *Timeline) describeCause(worst *loggedOutage, suspects []Event) string {
 		cause += ", and " + wording.If(len(downtimes) > 1, downtimes[failed].name+" ") + "then failed to start"
 	case len(t.Nodes) == 1, worst.beginsWithAllNodes(): // neither a quorum nor a spare would have helped
 	case len(startingNear(t.MetadataQuorumLosses, span.From)) > 0:
+		lostAt := startingNear(t.MetadataQuorumLosses, span.From)[0].From
+		for _, d := range startingBetween(downtimes, lostAt, lostAt+1) { // the trigger names only one kind of failure
+			cause += wording.If(d.Cause != nearestCause(downtimes, span.From), ", "+d.name+" "+causePhrases[d.Cause].one)
+		}
 		cause += ", and the metadata store lost its quorum"
 	case worst.findCause(suspects, kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}) != nil:
 		cause += ", and there was no spare log server"
@@ -135,8 +139,7 @@ func (o *loggedOutage) findCause(suspects []Event, kind string, during Interval)
 // that have the same cause as the one closest to the given time, and states whether the nodes
 // failed together or in sequence.
 func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
-	byDistance := func(x, y Downtime) int { return cmp.Compare((x.From - at).Abs(), (y.From - at).Abs()) }
-	cause := slices.MinFunc(near, byDistance).Cause
+	cause := nearestCause(near, at)
 	var failures nodeFailures
 	for _, downtime := range near {
 		if downtime.Cause == cause && !failures.hasNode(downtime.name) {
@@ -165,6 +168,12 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	}
 	within := wording.Duration(until - failures[0].From)
 	return wording.JoinAnd(failures.names()) + " " + verb + " one after another within " + within
+}
+
+// nearestCause returns the cause of the downtime in near that began closest to the given time.
+func nearestCause(near []Downtime, at Time) Cause {
+	byDistance := func(x, y Downtime) int { return cmp.Compare((x.From - at).Abs(), (y.From - at).Abs()) }
+	return slices.MinFunc(near, byDistance).Cause
 }
 
 // nodeFailures are downtimes of different nodes with the same cause, in chronological order.

@@ -1402,7 +1402,7 @@
 # restate-0 died at 02:53:15, while restate-1 restarted. Its connections broke 0.1 s after its last gossip.
 - run: timeline outages/crash-during-restart-of-peer.tar.zst
   exit: [0]
-  says: ['unavailable since 02:53:13', '02:53:15 restate-0 crashed']
+  says: ['unavailable since 02:53:13', '02:53:15 restate-0 crashed', 'on request, restate-0 crashed, and the metadata store lost']
   never: ['received no gossip']
 
 # A single node served again from about 12:03:08. An export succeeded at 12:03:04, while a capture recorded the outage.
