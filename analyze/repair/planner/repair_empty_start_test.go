@@ -170,7 +170,7 @@ func checksOf(step actions.Step) (text string) {
 
 // startsWithoutData matches the words with which an instruction starts a server that has no data.
 var startsWithoutData = regexp.MustCompile(`(?i)(empty|new) (disk|volume|nodes?)[ ,.]|empty director|directories aside|` +
-	`--storage-state provisioning|\b(add|start) (a replacement|another|a worker|log servers|a stand-in)|replace the node|` +
+	`--storage-state provisioning|\b(add|start) (a replacement|enough replacement|another|a worker|log servers|a stand-in)|replace the node|` +
 	`let the supervisor`)
 
 // The expectation follows from what each step says, and not from the field starts.

@@ -285,7 +285,7 @@
 - run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls --all --from 1.7.12 --uses none healthy-1.7.12/documents
   exit: [0]
   says:
-    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none --assume-healthy \S.*documents'
+    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses no-delayed-calls,none --assume-healthy \S.*documents'
     - 'Rollback: Possible to 1\.7\.12, or better to 1\.7\.14'
     - '\nChanges in behavior\n'
 
@@ -296,7 +296,7 @@
   says:
     - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*experimental-enable-vqueues.*#6061.*#5587.*Back up.*/cluster-health'
     - '(?s)taken the same way.*restate-lint whatif --without NODE NEW-CAPTURE\n'
-    - 'restate-lint upgrade --to 1\.8\.1 NEW-CAPTURE\n'
+    - 'restate-lint upgrade --to 1\.8\.1 --uses no-delayed-calls NEW-CAPTURE\n'
     - '--all adds .*2 changes in behavior'
   never: [' CAPTURE', 'full\.tar', preflight-signal-recording, sys_vqueues]
 - run: upgrade --to 1.8.1 --uses no-delayed-calls --all rolling-from-1.7.12/full.tar.gz
@@ -309,7 +309,7 @@
 - run: upgrade --assume-healthy --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/exports
   exit: [0]
   says:
-    - 'on a node before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
+    - 'on a node before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 --uses no-delayed-calls -\n'
     - '(?s)Do not edit state.*1\.7\.14.*scopes.*million.*Back up.*/cluster-health.*Rollback'
   never: [CAPTURE, Restart N1, that the capture lacks]
 - run: upgrade --to 1.8.1 --uses no-delayed-calls rolling-from-1.7.12/halfway.tar.gz
@@ -760,7 +760,7 @@
   says: ['migration is complete:\s+Do not send delayed calls']
 - run: upgrade --to 1.8.1 --uses no-delayed-calls --all service-sends-delayed-calls.tar.gz
   exit: [0]
-  says: ['in two stages.*Do not send delayed calls during either stage']
+  says: ['(?s)in two\s+stages.*Do not send delayed calls\s+during either stage']
 - run: upgrade --to 1.7.14 service-sends-delayed-calls.tar.gz
   exit: [0]
   never: [delayed]
