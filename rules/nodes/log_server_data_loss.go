@@ -107,10 +107,11 @@ func dataLossFinding(pass *diagnosis.Pass, node *snapshots.Node, nodesets nodere
 }
 
 // reportMarkedGone reports a node in the storage state gone. That state is harmless on a node that
-// has dropped the log-server role, and is known to be in no nodeset.
+// has dropped the log-server role, and is in no nodeset.
 func reportMarkedGone(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) {
 	lacksRole := !node.HasRole(cluster.RoleLogServer) && !node.HasUnread(snapshots.FieldRoles)
-	if lacksRole && len(nodesets) == 0 && pass.Health.ShowsAllNodesets() {
+	if lacksRole && len(nodesets) == 0 {
+		pass.Require(pass.Health.ShowsAllNodesets(), documents.BifrostConfig)
 		return
 	}
 	finding := dataLossFinding(pass, node, nodesets)
