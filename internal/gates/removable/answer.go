@@ -45,6 +45,8 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.No, subject + " already absent, but still referenced."
 	case len(r.RestartBans) > 0:
 		return health.No, "do not change any node while a restart is forbidden."
+	case r.RoleChange != nil && r.RoleChange.awaitsRepair:
+		return health.No, "do not restart a node to change its roles before the cluster is repaired."
 	case len(nodes[RemovalBlocked]) > 0:
 		return health.No, "the cluster still depends on " + role + r.nameServers(nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:

@@ -34,6 +34,9 @@ type RoleChange struct {
 	// Otherwise it frees their roles, and ends by asking again. It is empty if the same manifest also
 	// removes nodes, because two plans would each count on the nodes that the other one changes.
 	Steps []actions.Step `json:"-"`
+
+	// awaitsRepair is true if nothing depends on the roles, but the planner allows no restart to drop them.
+	awaitsRepair bool
 }
 
 // A RoleLoss is the verdict on restarting a node without some of its roles.
@@ -138,6 +141,10 @@ func evaluateChange(
 	}
 	answer, _ := report.Decide()
 	report.RoleChange.Steps = checker.planRoleLosses(losses, answer == health.Yes)
+	isDrop := func(step actions.Step) bool { return step.Action == actions.DropRoles }
+	hasRole := func(loss RoleLoss) bool { return slices.ContainsFunc(loss.Roles, capture.Nodes.Get(loss.Node).HasRole) }
+	report.RoleChange.awaitsRepair = answer == health.Yes && slices.ContainsFunc(losses, hasRole) &&
+		!slices.ContainsFunc(report.RoleChange.Steps, isDrop)
 	checker.stateExceptions(report)
 	return report
 }
