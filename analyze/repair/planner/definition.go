@@ -179,15 +179,14 @@ type definition struct {
 	endsPlan bool
 }
 
-// A planning is the way in which an action takes its place among the other steps of a plan.
+// A planning is the way in which an action takes its place among the other steps of a plan. By
+// default, actions share a step if they differ only in their nodes, logs and partitions.
 type planning int
 
 const (
-	// byMerging lets actions share a step if they differ only in their nodes, logs and partitions.
-	byMerging planning = iota
-	// perLog is like byMerging, for an action that is worth doing for any part of Args.Logs. A
+	// perLog is like the default, for an action that is worth doing for any part of Args.Logs. A
 	// precondition that fails for some logs leaves a step for the others.
-	perLog
+	perLog planning = iota + 1
 	// onlyOnce means that a plan has only the first action of this kind.
 	onlyOnce
 	// exclusively means that any step for another action would do harm, or apply to the wrong cluster.
