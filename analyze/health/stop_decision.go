@@ -174,7 +174,7 @@ func (st *Status) AdviseOnFollowers(c Condition) string {
 }
 
 // MayNeedFollowerRestart reports whether a replica of the condition c lags, and may have stopped
-// reading its log for good. By Restate's source, a seal that races with a new segment can cause
+// reading its log permanently. By Restate's source, a seal that races with a new segment can cause
 // that, and only a restart ends it (restatedev/restate #5049).
 //
 // The result is false if one of the replicas may stand still for a reason that a restart does not

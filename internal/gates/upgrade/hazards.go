@@ -175,7 +175,7 @@ var upgradeHazards = []hazard{
 	{
 		id: delayedCallsID, since: compat.Release(8, 0), detect: detectPendingMigration,
 		isPrecaution: true, isOptional: true, // without a declaration, withholdGo makes it an unknown
-		message: "A delayed call during the migration to vqueues can crash the cluster for good.",
+		message: "A delayed call during the migration to vqueues can crash the cluster permanently.",
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
 			Do: message.New("A delayed call is a send with a delay, from a service or through the ingress. " +

@@ -103,7 +103,7 @@ func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verd
 // the migration. Calls that are already waiting do no harm.
 var againstDelayedCalls = knownfaults.Precaution{
 	Rule:   "Do not send delayed calls.",
-	Reason: "One can crash its partition for good.",
+	Reason: "One can crash its partition permanently.",
 }
 
 // againstDroppedChanges is the precaution against editing state, which applies until all partitions

@@ -1373,7 +1373,7 @@
     - 'The logs end without a metadata quorum, and with n2 and n3 down after the panic .Invocation have started.'
   never: ['must not panic', 'runtime panicked']
 
-# N4 stopped 17 s before an outage, which began with a seal that needed N4. It had left for good before the later outages.
+# N4 stopped 17 s before an outage, which began with a seal that needed N4. It had left permanently before the later outages.
 - run: timeline outages/outage-long-after-stop.tar.zst
   exit: [0]
   says: ['failed append\. The outage ended after kiwi-ledger-4 returned']
