@@ -60,8 +60,9 @@ func (d *Difference) NewReport() *Golden {
 //
 // It returns the reasons for consent that Difference.ConsentReasons lacks, each of which names a golden
 // file. since is the difference from the predecessor, without the findings that current shows by
-// itself. It is nil if there are no reasons, or only an unreadable file that may be the predecessor.
-// Harm that a file with the same versions has too was accepted before, and is no reason.
+// itself. It is nil unless that difference needs consent. It needs none if an accepted golden file with
+// the same metadata versions as current already has that harm. An unreadable golden file is a reason too,
+// because it may be the predecessor.
 func (b *Batch) CompareWithPredecessor(
 	current *Golden, r Redactions, displayPath func(name string) string,
 ) (since *Difference, reasons []string) {

@@ -441,9 +441,9 @@ func (s *search) hasProse(f *file) bool {
 	return slices.ContainsFunc(lines, prosePattern().Match)
 }
 
-// isNamedLikeExport reports whether f, which belongs to no capture, has the name under which a sibling
-// folder has metadata. One job has then written both files, and has failed for f, whatever f contains.
-// The exception is a report of restate-lint, which is often named after its capture.
+// isNamedLikeExport reports whether f, which belongs to no capture, has the same file name as an
+// export in a sibling folder, such as staging/etcd.json beside prod/etcd.json. f then counts as a failed
+// export, unless it is a report of restate-lint, which is often named after its capture.
 func (s *search) isNamedLikeExport(f *file) bool {
 	mayBeExport := path.Ext(f.path) == ".json" && (f.role == roleOther || f.role == roleOutput)
 	return mayBeExport && s.exportNames[nameAmongSiblings(f.path)] &&

@@ -82,7 +82,8 @@ func (m *Model) hasRestartedAfter(process cluster.GenerationalNodeID, at time.Ti
 }
 
 // findSlowestClock returns the time of the capture on the worker whose clock is furthest behind, or
-// the zero time. A start that is calculated from it is not too late on the clock of any worker.
+// the zero time. Subtracting a node's uptime from it gives the earliest time at which that node
+// started, on the clock of any worker.
 func findSlowestClock(live *evidence.LiveState) (slowest time.Time) {
 	if live == nil {
 		return slowest

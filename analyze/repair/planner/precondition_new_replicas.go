@@ -74,8 +74,8 @@ func (m *model) mayLackRecordsOf(p *durability.Partition) bool {
 // leave the partitions to a step after the trim. That is so while an untrimmed segment has a member
 // that has lost its copies.
 //
-// A snapshot is not enough. Any restart can leave an old partition store on a worker, and Restate
-// loads no snapshot over a store until it meets a trim. The new replica reads that segment instead.
+// A snapshot is not enough. Any restart can leave an old partition store on a worker. A new replica on
+// that worker ignores the snapshot while the log is untrimmed, and can stall in the damaged segment.
 func (m *model) raisesPartitionsLater(replication cluster.Replication) bool {
 	table := m.capture().Partitions
 	mayRaise := table == nil || table.Replication != replication && !m.lowersPartitionReplication(replication)

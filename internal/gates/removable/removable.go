@@ -212,8 +212,8 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID) 
 	return report
 }
 
-// stateExceptions makes the restart bans in report.Current name the exceptions that the steps of the
-// report need.
+// stateExceptions rewords report.Current, so that a sentence that forbids restarts does not contradict
+// the steps of the report: it lists their restarts as exceptions. The bans themselves do not change.
 func (r *removalChecker) stateExceptions(report *RemovalReport) {
 	if len(r.checked.RestartBans.Stated()) == 0 {
 		return

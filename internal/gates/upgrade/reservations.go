@@ -35,7 +35,8 @@ func (e *evaluator) withholdGo() {
 }
 
 // reserveUnknownPatch replaces the warning about a target that is newer than all known patches by a
-// reservation. hasOthers is true if the newest known patch would get a reservation too.
+// reservation. hasOthers is true if the answer would be UNKNOWN for the newest known patch too. It
+// changes only the message.
 func (r *Report) reserveUnknownPatch(target cluster.Release, hasOthers bool) {
 	r.take(func(f Finding) bool { return f.Gate == newerPatchID && f.hazard.subject.release == target })
 	answer := "a GO"
