@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/documents"
@@ -47,7 +48,7 @@ var scriptRequests = []struct {
 }
 
 // Each request of a real capture times out in turn. The report must name it, and no rule that had a
-// finding may pass. It takes one capture for each set of such rules, or all with -all-captures.
+// finding may pass. It takes one capture for each set of such rules, or all in an exhaustive sweep.
 func TestCheck_FailedRequestIsNamedAndPassesNoRule(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
@@ -66,7 +67,7 @@ func TestCheck_FailedRequestIsNamedAndPassesNoRule(t *testing.T) {
 				}
 				before := check(capture)
 				kind := fmt.Sprint(rulesIn(before, analyze.Found), len(capture.ServerLogs) > 0)
-				if isCompared[kind] && !*comparesAll {
+				if isCompared[kind] && !sweep.IsExhaustive() {
 					continue
 				}
 				isCompared[kind] = true

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/internal/gates/removable"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -23,7 +24,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// By default, the law takes one full capture of each kind, and the roles in turn. With -all-captures, it
+// By default, the law takes one full capture of each kind, and the roles in turn. An exhaustive sweep
 // takes every role of every full capture. One node drops the role, or in every fourth capture all nodes.
 func TestRemovable_RoleAgreesWithManifest(t *testing.T) {
 	if testing.Short() {
@@ -41,7 +42,7 @@ func TestRemovable_RoleAgreesWithManifest(t *testing.T) {
 				continue
 			}
 			roles := cluster.Roles
-			if !*comparesAll {
+			if !sweep.IsExhaustive() {
 				kind := kindOf(check(capture))
 				if isCompared[kind] {
 					continue
