@@ -21,7 +21,8 @@ type RepeatDetector struct {
 //
 // It reads the files only if the names of both captures contain a date, and both captures have the
 // same file names. Otherwise it returns false. It also returns false for a capture that has gaps
-// (see CaptureRef.Gaps), is larger than 16 MiB, or contains files other than JSON.
+// (see CaptureRef.Gaps), is larger than 16 MiB, or contains files other than JSON. The same holds if it
+// deploys a server, because Read follows a compose file to mounted files that are not among c.Files.
 func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	before := *r
 	*r = RepeatDetector{previous: c}
@@ -36,7 +37,10 @@ func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	if before.contents == nil {
 		before.contents = before.previous.loadExport()
 	}
-	return slices.EqualFunc(r.contents, before.contents, bytes.Equal)
+	deploysServer := func(name string) bool {
+		return !hasDocumentName(name) && classify(c.FS, name, false).role == roleConfig
+	}
+	return slices.EqualFunc(r.contents, before.contents, bytes.Equal) && !slices.ContainsFunc(c.Files, deploysServer)
 }
 
 // loadExport returns the content of each of c.Files, for IsRepeat to compare. It returns nil if a
