@@ -325,27 +325,42 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 		}
 		return reader.Capture()
 	}
-	if _, err := newPseudonymizer().verifySameReport(read(files), files, files); err != nil {
-		t.Errorf("verifySameReport(the same files) = %v, want no error", err)
+	verify := func(original *evidence.Capture, twin, written []load.File) error {
+		redactTwin := func() (*pseudonymizer, []load.File, error) { return newPseudonymizer(), twin, nil }
+		_, err := newPseudonymizer().verifySameReport(original, written, redactTwin)
+		return err
+	}
+	replace := func(old, replacement string) []load.File {
+		changed := slices.Clone(files)
+		for i, f := range changed {
+			changed[i].Content = bytes.ReplaceAll(f.Content, []byte(old), []byte(replacement))
+		}
+		return changed
+	}
+	if err := verify(read(files), nil, files); err != nil {
+		t.Errorf("verifySameReport(the same files, which need no twin) = %v, want no error", err)
+	}
+	otherText := replace(string(read(files).ClusterName()), "other")
+	if err := verify(read(files), files, otherText); err != nil {
+		t.Errorf("verifySameReport(a twin with the same text) = %v, want no error", err)
+	}
+	if err := verify(read(files), otherText, otherText); err == nil {
+		t.Error("verifySameReport(two copies with another text) succeeded, want an error")
 	}
 	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.File) bool {
 		return strings.Contains(f.Name, "nodes_config")
 	})
-	if _, err := newPseudonymizer().verifySameReport(read(files), fewer, files); err == nil {
+	if err := verify(read(files), fewer, otherText); err == nil {
 		t.Error("verifySameReport(a twin without nodes_config) succeeded, want an error")
 	}
-	if _, err := newPseudonymizer().verifySameReport(read(files), files, nil); err == nil {
+	if err := verify(read(files), files, nil); err == nil {
 		t.Error("verifySameReport(an empty written copy) succeeded, want an error")
 	}
-	otherFindings := slices.Clone(files)
-	for i, f := range otherFindings {
-		otherFindings[i].Content = bytes.ReplaceAll(f.Content, []byte("read-write"), []byte("data-loss"))
-	}
-	if _, err := newPseudonymizer().verifySameReport(read(files), files, otherFindings); err == nil {
+	if err := verify(read(files), files, replace("read-write", "data-loss")); err == nil {
 		t.Error("verifySameReport(a written copy with other findings) succeeded, want an error")
 	}
 	damaged := read(append(files, load.File{Name: "notes.json", Content: []byte("{cut")}))
-	if _, err := newPseudonymizer().verifySameReport(damaged, files, files); err == nil {
+	if err := verify(damaged, files, files); err == nil {
 		t.Error("verifySameReport(a copy without the damaged file) succeeded, want an error")
 	}
 }

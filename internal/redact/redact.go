@@ -51,17 +51,16 @@ const (
 // It returns an error if the capture is unreadable or too large, or if redaction would change its
 // findings or its health. No part of the capture may be shared in that case.
 func New(original load.CaptureRef, producer string, keep ...string) (*Capture, error) {
+	return newPseudonymizer().redact(original, producer, keep)
+}
+
+// redact implements New, with the pseudonyms of p.
+func (p *pseudonymizer) redact(original load.CaptureRef, producer string, keep []string) (*Capture, error) {
+	original = original.Preread()
 	capture, err := load.Read(original)
 	if err != nil {
 		return nil, err
 	}
-	return newPseudonymizer().redact(original, capture, producer, keep)
-}
-
-// redact implements New, with the pseudonyms of p. capture is the result of reading original.
-func (p *pseudonymizer) redact(
-	original load.CaptureRef, capture *evidence.Capture, producer string, keep []string,
-) (*Capture, error) {
 	files, storeCount, err := load.Extract(original)
 	if err != nil {
 		return nil, err
@@ -77,13 +76,12 @@ func (p *pseudonymizer) redact(
 	}
 	redacted.OmittedFields, redacted.logs = redactor.omittedFields, redactor.logs
 
-	// verifySameReport explains the second copy.
-	twin.ranks = p.rankUsed()
-	twinFiles, err := twin.redactCapture(capture, files, keep)
-	if err != nil {
-		return nil, err
+	redactTwin := func() (*pseudonymizer, []load.File, error) {
+		twin.ranks = p.rankUsed()
+		twinFiles, err := twin.redactCapture(capture, files, keep)
+		return twin.pseudonymizer, twinFiles, err
 	}
-	if redacted.HasSameSteps, err = twin.verifySameReport(capture, twinFiles, redacted.Files); err != nil {
+	if redacted.HasSameSteps, err = p.verifySameReport(capture, redacted.Files, redactTwin); err != nil {
 		return nil, fmt.Errorf("%w. This is a limit of redact. To go on, %s", err, wayOn(capture))
 	}
 	return redacted, nil

@@ -20,7 +20,7 @@ import (
 )
 
 // A Series redacts many captures and server logs with one set of pseudonyms, so that a timeline of
-// the copy tells the same story. It holds only one capture or log in memory at a time.
+// the copy tells the same story. It holds only two captures or one log in memory at a time.
 //
 // Call AddLog and Learn for all input before Write: whether a name is kept, and the form of its
 // pseudonym, may depend on a later capture than the first that mentions the name.
@@ -86,6 +86,7 @@ func (s *Series) AddSettings(settings []load.CaptureRef) (copied []string) {
 				copied = append(copied, filepath.Join(filepath.Dir(original.DisplayPath()), file.Name))
 			}
 		}
+		original.Release()
 	}
 	return copied
 }
@@ -98,8 +99,8 @@ var (
 )
 
 // Write writes the copy to w, as a tar archive. It verifies each capture as New does, releases it,
-// and reports the number of finished captures to progress. After an error, what was written must not
-// be shared.
+// and reports the number of finished captures to progress. A capture that repeats the one before it gets
+// the same copy, because a pseudonym never changes. After an error, what was written must not be shared.
 //
 // unreadable has the names of the other inputs that could not be read. Only their dates are used. Like
 // an unreadable capture, each is unreadable in the copy too.
@@ -117,10 +118,19 @@ func (s *Series) Write(
 	names := lists.Map(captures, func(c load.CaptureRef) string { return c.Name })
 	folders := capturePaths(append(names, unreadable...))
 	isCopied, hasContent := make(map[string]bool), len(s.logs) > 0
+	var repeats load.RepeatDetector
+	var previous load.CaptureRef
+	defer func() { previous.Release() }()
+	var redacted *Capture
 	for i, original := range captures {
-		redacted, err := s.redactCapture(original)
-		if err != nil {
-			return summary, fmt.Errorf("%v: %w", text.Untrusted(original.Name), err)
+		isRepeat := repeats.IsRepeat(original)
+		previous.Release() // any earlier, and the comparison would open its archive again
+		previous = original
+		if !isRepeat {
+			var err error
+			if redacted, err = s.redactCapture(original); err != nil {
+				return summary, fmt.Errorf("%v: %w", text.Untrusted(original.Name), err)
+			}
 		}
 		files := failedExport
 		if redacted != nil {
@@ -148,14 +158,13 @@ func (s *Series) Write(
 	return summary, cmp.Or(err, archive.Close())
 }
 
-// redactCapture redacts and releases one capture. It returns nil and no error if that is unreadable.
+// redactCapture redacts one capture. It returns nil and no error if that is unreadable.
 func (s *Series) redactCapture(original load.CaptureRef) (*Capture, error) {
-	defer original.Release()
-	capture, err := load.Read(original)
-	if err != nil {
+	original = original.Preread()
+	if _, err := load.Read(original); err != nil {
 		return nil, nil //nolint:nilerr // a failed export is a part of the history
 	}
-	return s.names.redact(original, capture, s.producer, s.keep)
+	return s.names.redact(original, s.producer, s.keep)
 }
 
 // add includes the summary of a further capture in s.

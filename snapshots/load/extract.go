@@ -36,11 +36,11 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
 func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
-	var original reading
-	parsed, err := original.read(capture, nil)
-	if err != nil {
-		return nil, 0, err
+	original := capture.Preread().preread
+	if original.err != nil {
+		return nil, 0, original.err
 	}
+	parsed := original.parsed
 	result := extraction{isAdded: make(map[string]bool), remaining: maxExtractedSize}
 	for _, config := range slices.Concat(parsed.Configs, parsed.InvalidConfigs) {
 		if file := config.Source; config.SyntaxError == serverconfig.ErrUTF16 && config.Container == nil {
@@ -58,7 +58,7 @@ func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 		listing := repository.ListCopies(capture.FS, capture.Files)
 		result.files = append(result.files, File{"snapshots/copied-files.txt", listing})
 	}
-	unread := slices.DeleteFunc(original.unread, func(gap documents.Gap) bool {
+	unread := slices.DeleteFunc(slices.Clone(original.unread), func(gap documents.Gap) bool {
 		return gap.Cause == documents.Skipped && !gap.MayBeCapture // which does not affect the result
 	})
 	if len(parsed.Stores)+len(unread) > 0 {
