@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/base/safefile"
 )
@@ -68,8 +69,12 @@ func TestRedact_AcceptsEachTextAsSaved(t *testing.T) {
 	})
 	forms := map[string]func(string) string{"clean": strings.Clone}
 	maps.Copy(forms, savedForms)
-	for name, files := range inputs {
-		for form, save := range forms {
+	formNames := slices.Sorted(maps.Keys(forms))
+	for i, name := range slices.Sorted(maps.Keys(inputs)) {
+		// A sample has each input in one form, and the forms take turns.
+		for turn := range sweep.Size(1, len(forms)) {
+			form := formNames[(i+turn)%len(forms)]
+			files, save := inputs[name], forms[form]
 			t.Run(name+"/"+form, func(t *testing.T) {
 				t.Chdir(t.TempDir())
 				for file, content := range files {

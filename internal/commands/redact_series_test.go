@@ -19,6 +19,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/redact"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
@@ -144,6 +145,13 @@ func TestRedact_CopyOfEachRecordingTellsTheSameStory(t *testing.T) {
 	if len(inputs) < 100 {
 		t.Fatalf("found %d recordings, want at least 100", len(inputs))
 	}
+	type kind struct {
+		folder, extension string
+		hasLog            bool
+	}
+	inputs = sweep.OnePerKind(inputs, func(input string) kind {
+		return kind{filepath.Dir(input), filepath.Ext(input), strings.Contains(input, "-with-log.")}
+	})
 	for _, example := range []string{"history", "incidents", "removed-node", "restore.tar.gz", "server-logs.tar.gz"} {
 		inputs = append(inputs, testpath.Module("snapshots/examples/"+example))
 	}

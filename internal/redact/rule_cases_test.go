@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/internal/redact"
 	"restate-lint/internal/testing/ruletest"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -79,7 +80,7 @@ func TestNew_AcceptsCasesOfAllRules(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	for _, rule := range rules.All() {
-		for _, c := range ruletest.Cases(t, testpath.Module("rules/*"), rule.ID) {
+		for _, c := range sweep.Every(10, ruletest.Cases(t, testpath.Module("rules/*"), rule.ID)) {
 			t.Run(c.Rule+"/"+c.Name, func(t *testing.T) {
 				capture := load.CaptureRef{Name: "case", FS: c.Files, Files: ruletest.FileNames(c.Files)}
 				if _, err := load.Read(capture); err != nil {

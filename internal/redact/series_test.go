@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )
@@ -47,12 +48,13 @@ func TestSeries_WorkIsProportionalAndMemoryIsFlat(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	export := os.DirFS(testpath.Module("snapshots/examples/removed-node/after"))
-	captures := make([]load.CaptureRef, 365)
+	days, span := sweep.Size(100, 365), sweep.Size(20, 50)
+	captures := make([]load.CaptureRef, days)
 	for i := range captures {
 		files := []string{"bifrost_config.json", "nodes_config.json"}
 		captures[i] = load.CaptureRef{Name: fmt.Sprint("day", i), FS: export, Files: files}
 	}
-	after := map[int]*runtime.MemStats{10: {}, 60: {}, 315: {}, 365: {}}
+	after := map[int]*runtime.MemStats{10: {}, 10 + span: {}, days - span: {}, days: {}}
 	_, err := NewSeries("test").Write(io.Discard, captures, nil, func(done int) {
 		if stats := after[done]; stats != nil {
 			runtime.GC()
@@ -63,10 +65,11 @@ func TestSeries_WorkIsProportionalAndMemoryIsFlat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if first, last := after[60].Mallocs-after[10].Mallocs, after[365].Mallocs-after[315].Mallocs; last > first*6/5 {
-		t.Errorf("the last 50 captures take %d allocations, want about %d as the first", last, first)
+	first, last := after[10+span].Mallocs-after[10].Mallocs, after[days].Mallocs-after[days-span].Mallocs
+	if last > first*6/5 {
+		t.Errorf("the last %d captures take %d allocations, want about %d as the first", span, last, first)
 	}
-	if growth := (int64(after[365].HeapAlloc) - int64(after[10].HeapAlloc)) / 355; growth > 2<<10 {
+	if growth := (int64(after[days].HeapAlloc) - int64(after[10].HeapAlloc)) / int64(days-10); growth > 2<<10 {
 		t.Errorf("each capture leaves %d bytes in memory, want at most 2 KiB", growth)
 	}
 }
