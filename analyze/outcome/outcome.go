@@ -13,6 +13,8 @@ type Outcome struct {
 	Reason string `json:"reason,omitempty"`
 	// Mistake is the first mistake in the input if that mistake is the reason, and otherwise nil.
 	Mistake *documents.Gap `json:"-"`
+	// IsTruncated is set if the reason is a truncated archive, which every report states first.
+	IsTruncated bool `json:"-"`
 }
 
 // In returns o with a Reason whose position an editor can open, given dir, the directory of the

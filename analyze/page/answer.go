@@ -56,8 +56,12 @@ func (a Answer) WriteJSON(w io.Writer) error {
 // ToPage builds the page of the answer.
 func (a Answer) ToPage(t Options) *Page {
 	p := &Page{Options: t, CaptureDir: t.ReachableDir(a.Dir)}
+	if a.Outcome.IsTruncated { // the answer below rests on a part of the input
+		p.AddLine(Red.Span("NOT CHECKED"), ": ", escape.Sanitize(a.Outcome.Reason)).MarkHeadline(true)
+		p.AddBlankLine()
+	}
 	a.BuildPage(p)
-	if a.Outcome.State == outcome.NotChecked { // the headline states the other outcomes
+	if a.Outcome.State == outcome.NotChecked && !a.Outcome.IsTruncated { // the headline states the other outcomes
 		p.AddOutcome(a.Outcome.In(p.CaptureDir))
 	}
 	return p

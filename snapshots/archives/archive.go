@@ -62,7 +62,9 @@ func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget,
 		clear(a.nodes["."].children)
 		a.nodes, a.readErrors = map[string]*memberNode{".": a.nodes["."]}, nil
 	}
-	if err != nil {
+	if err != nil && kind.container != noContainer && errors.Is(describeError(err), errEndsEarly) {
+		a.readErrors = slices.Insert(a.readErrors, 0, ReadError{".", ErrTruncated})
+	} else if err != nil {
 		a.addReadError(".", describeError(err))
 	}
 	return a

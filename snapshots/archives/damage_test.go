@@ -1,9 +1,11 @@
 package archives
 
 import (
+	"archive/tar"
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -443,5 +445,36 @@ func TestFS_RejectsBombWithHugeWindow(t *testing.T) {
 	want := "x: " + errSizeLimit.Error()
 	if got := formatReadErrors(tree); got != want {
 		t.Errorf("ReadErrors() = %q, want %q", got, want)
+	}
+}
+
+// A tar can also be cut before it is compressed, which leaves the compressed stream intact. The
+// content of a member, which may end in zeros, must not pass for the end marker.
+func TestFS_TarWithoutEndMarkerIsTruncated(t *testing.T) {
+	var packed bytes.Buffer
+	w := tar.NewWriter(&packed)
+	for i, size := range []int{tarBlockSize, 1, 0, 2 * tarBlockSize} {
+		header := &tar.Header{Name: fmt.Sprint(i), Size: int64(size), PAXRecords: map[string]string{"comment": "x"}}
+		err := w.WriteHeader(header)
+		if _, writeErr := w.Write(make([]byte, size)); err != nil || writeErr != nil {
+			t.Fatal(err, writeErr)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for end := tarBlockSize; end <= packed.Len(); end += tarBlockSize / 2 {
+		prefix := packed.Bytes()[:end]
+		want := end != packed.Len() && end != packed.Len()-tarBlockSize // one zero block suffices
+		for name, content := range map[string][]byte{
+			"x.tar": prefix, "x.tar.gz": makeGzip(t, prefix), "x.tar.zst": makeZstd(t, prefix),
+		} {
+			tree := newTestFS(map[string][]byte{name: content})
+			readAllFiles(t, tree)
+			readErrors := tree.ReadErrors()
+			if got := len(readErrors) > 0 && errors.Is(readErrors[0].Err, ErrTruncated); got != want {
+				t.Errorf("%s with %d of %d bytes: errors are %v, want truncated = %t", name, end, packed.Len(), readErrors, want)
+			}
+		}
 	}
 }

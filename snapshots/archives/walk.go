@@ -59,20 +59,30 @@ func (a *archive) walkMembers(kind format, visit memberVisitor) error {
 	case kind.container == zipContainer:
 		return walkZip(readerAt, info.Size(), a.budget, visit)
 	}
-	if err := walkTar(io.NewSectionReader(readerAt, 0, info.Size()), a.budget, visit); err != nil {
-		return err
-	}
-	return checkTarEndMarker(readerAt, info.Size())
+	return walkTar(io.NewSectionReader(readerAt, 0, info.Size()), a.budget, visit)
 }
 
-// checkTarEndMarker returns an error unless the tar file of size bytes ends in a block of zeros.
-func checkTarEndMarker(file io.ReaderAt, size int64) error {
-	last := make([]byte, tarBlockSize)
-	_, err := file.ReadAt(last, size-tarBlockSize)
-	if err != nil || !bytes.Equal(last, make([]byte, tarBlockSize)) {
-		return errors.New("the archive has no end marker and may be truncated")
+// A markerReader detects the block of zeros that ends a tar archive. Package tar returns io.EOF both
+// there and if the data just stops between two members.
+type markerReader struct {
+	io.Reader
+	isAtMarker bool // the last block that was read on its own, as a header is, begins with a zero
+}
+
+func (r *markerReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if len(p) == tarBlockSize && n > 0 {
+		r.isAtMarker = p[0] == 0
 	}
-	return nil
+	return n, err
+}
+
+// Seek lets package tar skip the members of an uncompressed archive.
+func (r *markerReader) Seek(offset int64, whence int) (int64, error) {
+	if file, ok := r.Reader.(io.Seeker); ok {
+		return file.Seek(offset, whence)
+	}
+	return 0, errSequential
 }
 
 // tarModes maps the supported tar type flags to file modes. Members of other types, such as volume
@@ -86,11 +96,13 @@ var tarModes = map[byte]fs.FileMode{
 // walkTar calls visit for each member of a tar stream. An uncompressed archive is passed as an
 // *io.SectionReader: its members then get offsets, and are skipped without being read.
 func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) error {
-	members := tar.NewReader(stream)
+	blocks := &markerReader{Reader: stream}
+	members := tar.NewReader(blocks)
 	for {
+		blocks.isAtMarker = false
 		tarHeader, err := members.Next()
 		switch {
-		case errors.Is(err, io.EOF):
+		case errors.Is(err, io.EOF) && blocks.isAtMarker:
 			return checkPadding(stream)
 		// member names are never used as paths on disk
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath):

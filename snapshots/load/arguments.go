@@ -145,7 +145,10 @@ func resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool,
 		loc.dir = cmp.Or(onlyEntry(contents), ".")
 	}
 	info, err := fs.Stat(contents, loc.dir)
-	return loc, err == nil && info.IsDir(), err
+	if err != nil { // the path may be in the part that could not be read
+		return loc, false, cmp.Or(archiveError(contents, "."), err)
+	}
+	return loc, info.IsDir(), nil
 }
 
 // onlyEntry returns the name of the only entry in the root of fsys, or "" if there is not exactly

@@ -13,6 +13,7 @@ import (
 	multierror "github.com/hashicorp/go-multierror"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
@@ -203,6 +204,8 @@ func (s *search) noCaptureError() error {
 	mayBeHandwritten := func(f *file) bool { return path.Ext(f.path) == ".json" || documents.IsYAML(f.path) }
 	hasCaptures := func(dir string) bool { found, _ := Loader{}.List(recursivePattern(dir)); return len(found) > 0 }
 	switch testdata := slices.IndexFunc(s.testdata, hasCaptures); {
+	case errors.Is(s.root.damage, archives.ErrTruncated):
+		return s.root.damage
 	case testdata >= 0:
 		err.Err = errors.New("has captures only in testdata, which is not searched unless named")
 		err.Hint = "try " + QuoteArg(recursivePattern(s.testdata[testdata]))
@@ -241,7 +244,9 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	if !s.root.isArchive && len(matches) > 1 && lists.All(matches, isDump) {
 		return nil, s.notACaptureError(matches)
 	}
-	if len(matches) > 1 {
+	if len(matches) > 1 && errors.Is(s.root.damage, archives.ErrTruncated) {
+		return nil, s.root.damage
+	} else if len(matches) > 1 {
 		all := QuoteArg(recursivePattern(s.root.displayPath))
 		return nil, &PathError{
 			Err:  fmt.Errorf("contains %d captures", len(matches)),

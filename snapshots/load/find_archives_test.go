@@ -252,8 +252,8 @@ func TestFind_ReportsUnusableArchives(t *testing.T) {
 			},
 			args: "a.tar.gz c/...",
 			wantErrors: []string{
-				"a.tar.gz: the archive is truncated",
-				"c/b.zip: the zip archive has no central directory: it is truncated or damaged",
+				"a.tar.gz: the archive is truncated: get a whole copy",
+				"c/b.zip: the zip archive has no central directory: it is truncated or damaged: get a whole copy",
 			},
 		},
 	} {
@@ -328,8 +328,8 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		got[c.Name] = sourceGaps(mustRead(t, c))
 	}
 	want := map[string][]string{
-		"a": {"cut.tar: the archive is truncated"},
-		"b": {"cut.tar: the archive is truncated", "x: only 572 of 2000 bytes can be read: the archive is truncated"},
+		"a": {"cut.tar: the archive is truncated: get a whole copy"},
+		"b": {"cut.tar: the archive is truncated: get a whole copy", "x: only 572 of 2000 bytes can be read: the archive is truncated"},
 		"d": {
 			"metadata/pp_epoch_0.json:1:1: truncated in the middle of a value",
 			"pp_epoch_0 (metadata/pp_epoch_0.json): the archive is truncated",

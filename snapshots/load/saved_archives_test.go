@@ -112,9 +112,9 @@ func TestFind_RefusalOfArchiveNamesOnlyItsCause(t *testing.T) {
 	for name, test := range map[string]struct{ content, want string }{
 		"password.zip":  {makeRawZip(t, zip.Deflate, encrypted), "protected by a password: extract the archive first"},
 		"bzip2.zip":     {makeRawZip(t, bzip2, 0), "the compression method is not supported: extract the archive first"},
-		"cut.tar.gz":    {string(makeGzip(tar)[:30]), "the archive is truncated"},
-		"cut.tar.zst":   {string(makeZstd(t, tar)[:60]), "the archive is truncated"},
-		"cut-on-a-pipe": {string(makeZstd(t, tar)[:60]), "the archive is truncated"},
+		"cut.tar.gz":    {string(makeGzip(tar)[:30]), "the archive is truncated: get a whole copy"},
+		"cut.tar.zst":   {string(makeZstd(t, tar)[:60]), "the archive is truncated: get a whole copy"},
+		"cut-on-a-pipe": {string(makeZstd(t, tar)[:60]), "the archive is truncated: get a whole copy"},
 		"huge.tar.zst":  {string(makeZstd(t, []byte(makeArchive(t, "x.tar", huge)), zstd.WithWindowSize(2<<20))), "and the rest was not read: extract it first"},
 	} {
 		for _, argument := range []string{name, name + "/..."} {

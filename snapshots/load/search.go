@@ -391,8 +391,8 @@ func (s *search) findUnreadable() (found []unreadablePath) {
 		found = append(found, s.findUnreadableFiles(dir)...)
 		return true
 	})
-	// If an archive was cut at a limit, that comes first. Without a capture, nothing else would name it.
-	if len(found) > 0 && errors.Is(s.root.damage, errors.ErrUnsupported) && !s.root.isTaken && !s.root.hasTakenFile() {
+	// If an archive was not read to its end, that comes first. Without a capture, nothing else would name it.
+	if len(found) > 0 && s.root.damage != nil && !s.root.isTaken && !s.root.hasTakenFile() {
 		found = slices.Insert(found, 0, unreadablePath{path: s.root.dir, err: s.root.damage})
 	}
 	return found

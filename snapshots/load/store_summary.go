@@ -24,11 +24,13 @@ type unreadInput struct {
 	Source                text.Untrusted
 	Cause                 documents.GapCause
 	Damaged, MayBeCapture bool
+	IsTruncatedArchive    bool `json:",omitempty"`
 }
 
 func (u unreadInput) gap() documents.Gap {
 	gap := documents.GapForFile(string(u.Source), "could not be read in the original of this redacted capture").WithHint()
 	gap.Cause, gap.Damaged, gap.MayBeCapture = u.Cause, u.Damaged, u.MayBeCapture
+	gap.IsTruncatedArchive = u.IsTruncatedArchive
 	return gap
 }
 
@@ -53,7 +55,8 @@ func isStoreSummary(head []byte) bool {
 func encodeStoreSummary(databases []*stores.Store, unread []documents.Gap) []byte {
 	summary := storeSummary{SchemaVersion: 2, Databases: []*stores.Store{}}
 	for _, gap := range unread {
-		summary.Unread = append(summary.Unread, unreadInput{gap.Source, gap.Cause, gap.Damaged, gap.MayBeCapture})
+		summary.Unread = append(summary.Unread,
+			unreadInput{gap.Source, gap.Cause, gap.Damaged, gap.MayBeCapture, gap.IsTruncatedArchive})
 	}
 	for _, store := range databases {
 		stripped := *store

@@ -118,6 +118,12 @@ func planFrom(start *run) (plan *Plan, main *run) {
 	for i, goal := range goals {
 		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
+	for _, gap := range start.model.capture().TruncatedArchives() { // no goal asks for this step
+		separate := start.clone()
+		separate.apply(queuedAction{follows: noStep, Action: actions.Recapture.Described("Get a whole copy of {}, "+
+			"or capture again, and use that instead: this report rests on only a part of the archive.", gap.Source)}, nil)
+		plan.Steps = append(plan.Steps, plan.recordStage(remedies.Repair, []*run{separate})...)
+	}
 	for stage := remedies.Repair; stage < remedies.Later; stage++ {
 		branches := main.planStage(byStage[stage])
 		plan.Steps = append(plan.Steps, plan.recordStage(stage, branches)...)

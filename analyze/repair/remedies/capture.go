@@ -153,13 +153,13 @@ const maxRepeatSteps = 3
 
 // repeatRequests returns the actions that repeat the failed requests of the capture. Requests that
 // failed in the same way share one action, because they have the same cause. A request gets no
-// action if a known fault explains its failure.
+// action if a known fault explains its failure, or a truncated archive the loss of its output.
 func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	if t.status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains them
 		return nil
 	}
 	lost := lists.Filter(fault.Requests, func(request health.LostEvidence) bool {
-		return !request.IsExplainedByFault()
+		return !request.IsExplainedByFault() && (!request.OutputLost || len(t.snapshot.TruncatedArchives()) == 0)
 	})
 	isUndelivered := func(request health.LostEvidence) bool { return request.Undelivered != "" }
 	if i := slices.IndexFunc(lost, isUndelivered); i >= 0 {

@@ -104,6 +104,8 @@ func describeCause(result *diagnosis.Result, dir string) string {
 	switch {
 	case result.Outcome.State == outcome.Passed, failedOnError && result.Outcome.IsComplete():
 		return cause
+	case result.Outcome.IsTruncated && result.Verdict.Severity > lint.Note:
+		return result.Outcome.String() + "; " + cause
 	case failedOnError && !result.InputOutcome().IsComplete():
 		return cause + "; " + result.InputOutcome().In(dir).String()
 	case result.Verdict.Severity == lint.Note: // the verdict only says that something is unknown
