@@ -127,6 +127,18 @@ func BenchmarkAcceptSeries(b *testing.B) {
 	}.run(b)
 }
 
+// BenchmarkRedactSeries compares the redaction of a year of exports with their check.
+func BenchmarkRedactSeries(b *testing.B) {
+	b.Setenv("GOMAXPROCS", "2")
+	program, exports := restateLint(b)[0], writeYearOfExports(b)
+	comparison{
+		subject:   command{program, "redact", exports},
+		reference: command{program, "check", exports},
+		maxTime:   2.9,
+		maxMemory: 1.4,
+	}.run(b)
+}
+
 // BenchmarkSeriesOfFullCaptures compares timeline with check on 250 real full captures, each in a
 // compressed archive. Both unpack and check each one, and timeline has to sort them first.
 func BenchmarkSeriesOfFullCaptures(b *testing.B) {
