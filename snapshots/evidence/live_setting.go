@@ -34,7 +34,6 @@ type Setting struct {
 // A settingGroup collects the values that the nodes reported for one setting.
 type settingGroup struct {
 	name     string // sanitized for printing
-	secret   bool   // the name suggests secret values
 	settings []Setting
 }
 
@@ -54,11 +53,7 @@ func (l *LiveState) settingGroupFor(rawName string) *settingGroup {
 	if l.settingGroups == nil {
 		l.settingGroups = make(map[string]*settingGroup, typicalSettingCount)
 	}
-	group := &settingGroup{
-		name:     name,
-		secret:   documents.IsSecretName(name) || strings.Contains(name, "headers."),
-		settings: make([]Setting, 0, 3),
-	}
+	group := &settingGroup{name: name, settings: make([]Setting, 0, 3)}
 	l.settingGroups[name] = group
 	return group
 }
@@ -66,8 +61,8 @@ func (l *LiveState) settingGroupFor(rawName string) *settingGroup {
 // shouldRedact reports whether the whole value must be withheld. JSON objects, such as the
 // properties of Kafka clusters, always are, because their own keys may name secrets.
 func (g *settingGroup) shouldRedact(value string) bool {
-	mayBeSecret := g.secret || strings.Contains(value, `{"`)
-	return mayBeSecret && !slices.Contains([]string{"null", "true", "false"}, value)
+	return !slices.Contains([]string{"null", "true", "false"}, value) &&
+		(documents.IsSecretName(g.name) || strings.Contains(g.name, "headers.") || strings.Contains(value, `{"`))
 }
 
 func hashSettingValue(value string) uint64 {

@@ -367,7 +367,7 @@ func newRequest(entry *recordEntry) Request {
 	problem := entry.error.String()
 	request := Request{
 		Failed:           entry.failed(),
-		NotFound:         notFoundPattern().MatchString(problem),
+		NotFound:         problem != "" && notFoundPattern().MatchString(problem),
 		ErrorText:        text.Truncate(problem, maxErrorText),
 		IsErrorTruncated: len(problem) > maxErrorText,
 		TooLarge:         entry.failed() && storeReadTooLargePattern().MatchString(problem),

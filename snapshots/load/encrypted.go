@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/base/lists"
@@ -33,11 +34,13 @@ const (
 	reasonLiesApart = "encrypted. If it is a capture, decrypt it into the same directory"
 )
 
-// encryptedNamePattern matches the names that age, GnuPG, OpenSSL, git-secret and Ansible Vault
-// conventionally give to encrypted files. Its groups are the original name without a compression
-// extension, and that extension.
-var encryptedNamePattern = text.LazyRegexp(
-	`(?i)^(.+?)(\.(?:gz|zst|xz|bz2|lz4))?\.(?:age|gpg|pgp|asc|enc|secret|vault)$`)
+// encryptionExtensions are what age, GnuPG, OpenSSL, git-secret and Ansible Vault conventionally
+// append to the name of an encrypted file, in any case.
+var encryptionExtensions = []string{".age", ".gpg", ".pgp", ".asc", ".enc", ".secret", ".vault"}
+
+// encryptedNamePattern splits a name that ends in one of encryptionExtensions. Its groups are the
+// original name without a compression extension, and that extension.
+var encryptedNamePattern = text.LazyRegexp(`(?i)^(.+?)(\.(?:gz|zst|xz|bz2|lz4))?\.\w+$`)
 
 // pgpSignaturePrefix begins a detached signature, such as that of a download in app.tar.gz.asc. Such
 // a file is named like an encrypted archive, but contains no capture.
@@ -49,6 +52,9 @@ const pgpSignaturePrefix = "-----BEGIN PGP SIGNATURE-----"
 // nil unless the file is named like an encrypted document, status dump or archive, such as
 // nodes_config.json.age or prod.tar.gz.gpg.
 func DecryptedNames(name string) []string {
+	if !slices.Contains(encryptionExtensions, strings.ToLower(path.Ext(name))) {
+		return nil
+	}
 	match := encryptedNamePattern().FindStringSubmatch(name)
 	switch {
 	case match == nil:

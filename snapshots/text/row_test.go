@@ -1,7 +1,9 @@
 package text
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -25,7 +27,7 @@ func readRow(t *testing.T, row *Row, content string) (same bool) {
 func TestRowRead_ComparesColumnsWithPreviousRow(t *testing.T) {
 	for next, want := range map[string]bool{
 		`{"a":3,"b":4}`:       true,
-		`{"a":3, "b":4}`:      true, // the fast path gives up after the first column
+		`{"a":3, "b":4}`:      true,
 		`{"a":3}`:             false,
 		`{"a":3,"b":4,"c":5}`: false,
 		`{"b":3,"a":4}`:       false,
@@ -51,6 +53,31 @@ func TestRowRead_FindsOnlyValidObjects(t *testing.T) {
 		readRow(t, &row, content)
 		if row.Found != want {
 			t.Errorf("after Read(%s), Found = %t, want %t", content, row.Found, want)
+		}
+	}
+}
+
+// Each prefix of each value is read, so that a row is also cut off at every byte.
+func TestRowRead_AgreesWithReadValue(t *testing.T) {
+	nested := func(depth int) string {
+		return `{"":` + strings.Repeat("[", depth) + strings.Repeat("]", depth) + "}"
+	}
+	for _, content := range []string{
+		`{"a":1},{"a":2}`, `{ "a" : "x\"" }]`, `{"a":"{node: 2}","b":2}`, `{"a":{"b":1}}`, `{"a":[1}]}`, `{"a":1,}`,
+		`{"a":nul}`, `[{"a":1}]`, `"}"`, `7}`, `{}}`, nested(maxDepth - 3), nested(maxDepth - 1), nested(maxDepth),
+	} {
+		for length := range len(content) + 1 {
+			var scanner, plain Scanner
+			scanner.ResetToBytes([]byte(content[:length]), 0)
+			plain.ResetToBytes([]byte(content[:length]), 0)
+			var row Row
+			_, err := row.Read(&scanner, nil, 0)
+			raw, _, wantErr := plain.ReadValue()
+			got := fmt.Sprint(row.Found, scanner.Offset(), err)
+			want := fmt.Sprint(json.Valid(raw) && raw[0] == '{', plain.Offset(), wantErr)
+			if got != want {
+				t.Errorf("after Read(%.80s), Found, the offset and the error are %s, want %s", content[:length], got, want)
+			}
 		}
 	}
 }
