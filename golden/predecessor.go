@@ -50,6 +50,11 @@ func (d *Difference) NewReport() *Golden {
 	if !d.IsNewReport || d.Current.Stamp().Fingerprint == "" {
 		return nil
 	}
+	if result := d.Current.result; result != nil {
+		for _, document := range result.Snapshot.Documents {
+			document.Source.Unload() // positions in the report would keep the file, or its whole archive, in memory
+		}
+	}
 	return d.Current.clone()
 }
 

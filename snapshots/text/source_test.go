@@ -115,6 +115,21 @@ func TestSourceLoad_OpensFileOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestSourceUnload_ReadsOnlyFilesAgain(t *testing.T) {
+	fsys := abcFS()
+	file, memory := NewSource(fsys, "x"), FromBytes("x", []byte("abc"))
+	mustLoad(t, file, 3)
+	masked := file.Masked([]byte("a*c"))
+	fsys["x"] = &fstest.MapFile{Data: []byte("new")}
+	masked.Unload()
+	memory.Unload()
+	for source, want := range map[*Source]string{file: "new", masked: "a*c", memory: "abc"} {
+		if got := mustLoad(t, source, 3); got != want {
+			t.Errorf("after Unload(), Load() = %q, want %q", got, want)
+		}
+	}
+}
+
 func TestSourceSHA256_HashesOriginal(t *testing.T) {
 	const want = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad" // FIPS 180-2
 	for name, source := range abcSources() {
