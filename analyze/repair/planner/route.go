@@ -99,13 +99,13 @@ func displacedNodes(goals []remedies.Goal) (displaced, leaving map[cluster.NodeI
 	displaced, leaving = make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)
 	for _, goal := range goals {
 		for _, action := range goal.Actions {
-			roles := action.Args.Roles
+			roles, displaces := action.Args.Roles, definitionOf(action.Kind).displacesNodes()
 			for _, id := range action.Args.Nodes {
 				switch {
 				case len(roles) > 0 && !slices.Contains(roles, cluster.RoleAdmin):
 				case action.Kind == actions.RecheckRemovable:
 					leaving[id] = true
-				case definitionOf(action.Kind).displacesNodes():
+				case displaces:
 					displaced[id] = true
 				}
 			}
