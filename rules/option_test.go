@@ -93,7 +93,7 @@ func TestSeverityFor_OverrideDoesNotRaiseMinorFindings(t *testing.T) {
 // A severity override changes the severity and the order of findings, but never a fingerprint.
 func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
 	t.Parallel()
-	for _, c := range loadCases(t) {
+	for _, c := range sampleCases(t) {
 		rule := rules.Find(c.Rule)
 		plain, _ := ruletest.Check(t, rule, c.Files, c.Target, c.Options)
 		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {

@@ -385,7 +385,7 @@ func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 		func(text string) string { return text[len(text)/2:] },
 	}
 	next := 0
-	for _, c := range loadCases(t) {
+	for _, c := range sampleCases(t) {
 		t.Run(c.Rule+"/"+c.Name, func(t *testing.T) {
 			for _, name := range ruletest.FileNames(c.Files) {
 				if len(c.Files[name].Data) > 1<<20 {

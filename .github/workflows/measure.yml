@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [properties, fuzzing, benchmarks, tables, upgrades, faults, absences, guide, repository, capture, scenarios]
+        step: [sweeps, properties, fuzzing, benchmarks, tables, upgrades, faults, absences, guide, repository, capture, scenarios]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7

@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/health/sim"
 	"restate-lint/internal/testing/invariant"
 	_ "restate-lint/internal/testing/lazygc"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -127,7 +128,7 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	operations := testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))
-	for _, path := range append(globCaptures(t, "health/*/*.txtar"), operations...) {
+	for _, path := range sweep.Every(4, append(globCaptures(t, "health/*/*.txtar"), operations...)) {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

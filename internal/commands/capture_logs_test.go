@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )
@@ -32,12 +33,12 @@ func TestCaptureScript_KeepsTheStoryOfEachSavedLog(t *testing.T) {
 	if len(collectors) < 12 {
 		t.Fatalf("found the logs of %d collectors, want at least 12", len(collectors))
 	}
-	for _, original := range collectors {
+	for i, original := range collectors {
 		collector := filepath.Base(filepath.Dir(original))
+		if collector != "rsyslog" && !sweep.Takes(i, 6) {
+			continue
+		}
 		t.Run(collector, func(t *testing.T) {
-			if testing.Short() && collector != "rsyslog" {
-				t.Skip("runs on many inputs")
-			}
 			t.Parallel()
 			copied := t.TempDir()
 			files, _ := filepath.Glob(original + "/*/*")

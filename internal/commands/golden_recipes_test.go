@@ -12,6 +12,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )
@@ -130,8 +131,10 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 			repository.expectExit("echo > notes && "+commit, 0) // a later commit of the same push
 			// A scheduled run has no base on GitHub, and one of zeros on GitLab. After a force push, the
 			// base may no longer exist.
-			for _, base := range []string{"HEAD~2", "", strings.Repeat("0", 40), strings.Repeat("1", 40)} {
-				repository.expectExit("BASE="+base+"\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+			for i, base := range []string{"HEAD~2", "", strings.Repeat("0", 40), strings.Repeat("1", 40)} {
+				if sweep.Takes(len(name)+i, 4) {
+					repository.expectExit("BASE="+base+"\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+				}
 			}
 		})
 	}

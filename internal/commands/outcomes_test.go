@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/load"
@@ -172,7 +173,10 @@ func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 	all, answers := formatNames(format.Formats()), formatNames(format.AnswerFormats())
 	writesGolden := func(f format.Format) bool { return f.WriteGolden != nil }
 	goldens := append(formatNames(lists.Filter(format.Formats(), writesGolden)), "text", "json")
-	for name, input := range uncheckedInputs(healthy) {
+	inputs := uncheckedInputs(healthy)
+	causeOf := func(name string) string { return string(inputs[name].cause) }
+	for _, name := range sweep.OnePerKind(slices.Sorted(maps.Keys(inputs)), causeOf) {
+		input := inputs[name]
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			healthy.writeTo(t, "whole/prod")

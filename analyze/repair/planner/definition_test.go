@@ -36,7 +36,7 @@ func TestCatalog_PreconditionChangesNoTrait(t *testing.T) {
 
 func TestCatalog_PreconditionChangesNoPlan(t *testing.T) {
 	for _, set := range testcapture.RealSets(t) {
-		for _, input := range set.Find(t) {
+		for _, input := range set.Sample(t) {
 			t.Run(input.Name, func(t *testing.T) {
 				capture, err := load.Open(input.Path)
 				if err != nil {

@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -91,7 +92,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 	}
 	seen, tried := 0, 0
 	captures := realCaptureFiles(t)
-	for _, capture := range slices.Sorted(maps.Keys(captures)) {
+	for _, capture := range sweep.Every(4, slices.Sorted(maps.Keys(captures))) {
 		files := captures[capture]
 		names := slices.Sorted(maps.Keys(files))
 		check := func() *diagnosis.Result { return checkWithAllRules(t, must(load.ReadFS("capture", files, names...))) }
@@ -122,7 +123,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 			files[name] = whole
 		}
 	}
-	if tried < 100 {
-		t.Errorf("%d documents were tried, want at least 100", tried)
+	if want := sweep.Size(15, 100); tried < want {
+		t.Errorf("%d documents were tried, want at least %d", tried, want)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testresult"
@@ -46,7 +47,7 @@ func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 	if len(captures) < 200 {
 		t.Fatalf("found %d captures, want at least 200", len(captures))
 	}
-	for _, capture := range captures {
+	for _, capture := range sweep.OnePerKind(captures, filepath.Dir) {
 		result := checkWithAllRules(t, must(load.Open(capture)))
 		for name, report := range map[string]string{
 			"text":      string(testresult.Text(t, page.Options{}, result)),

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	_ "restate-lint/internal/testing/lazygc"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/compat"
@@ -85,7 +86,7 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 	}
 	paths, _ := filepath.Glob(testpath.Captures("health/captures/*.txtar"))
 	changed := make(map[string]int) // by adder
-	for _, path := range paths {
+	for _, path := range sweep.Every(5, paths) {
 		files := capturedFiles(t, strings.TrimSuffix(filepath.Base(path), ".txtar"))
 		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
 		for place, add := range unknownNameAdders {

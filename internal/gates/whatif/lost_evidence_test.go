@@ -26,6 +26,7 @@ import (
 	"restate-lint/internal/gates/removable"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -35,7 +36,7 @@ import (
 )
 
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
-// answer may become unknown, but none may turn into its opposite. -short takes every tenth capture.
+// answer may become unknown, but none may turn into its opposite.
 func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 	paths := realCapturePaths(t)
 	if len(paths) < 150 {
@@ -43,7 +44,7 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 	}
 	paths = append(paths, testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))...)
 	for i, file := range paths {
-		if testing.Short() && i%10 != 0 {
+		if !sweep.Takes(i, 10) {
 			continue
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {

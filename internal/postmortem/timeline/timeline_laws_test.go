@@ -21,6 +21,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/postmortem/timeline"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/base/lists"
@@ -38,7 +39,8 @@ func TestTimeline_Laws(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	t.Parallel()
-	const partsPerSeries, partSize = 12, 4
+	const partSize = 4
+	partsPerSeries := sweep.Size(2, 12)
 	for name, all := range lists.SortedEntries(realSeries(t)) {
 		t.Run(name, func(t *testing.T) {
 			parts := []series{all}

@@ -18,6 +18,7 @@ import (
 	"restate-lint/internal/gates/removable"
 	"restate-lint/internal/gates/upgrade"
 	_ "restate-lint/internal/testing/lazygc"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -59,8 +60,8 @@ func TestUnknownWord_NeverImprovesAnAnswer(t *testing.T) {
 			if len(variants) == 0 {
 				t.Fatal("no word was replaced")
 			}
-			for change, variant := range variants {
-				for question, isGood := range goodAnswers(t, variant) {
+			for _, change := range sweep.Every(3, slices.Sorted(maps.Keys(variants))) {
+				for question, isGood := range goodAnswers(t, variants[change]) {
 					if isGood && !before[question] {
 						t.Errorf("replacing %s makes this true: %s", change, question)
 					}

@@ -59,7 +59,7 @@ func TestCheck_FailedRequestIsNamedAndPassesNoRule(t *testing.T) {
 		t.Run(set.Name, func(t *testing.T) {
 			t.Parallel()
 			isCompared := make(map[string]bool)
-			for _, input := range set.Find(t) {
+			for i, input := range set.Sample(t) {
 				files := filesOf(t, input)
 				capture, err := read(input.Name, files)
 				if err != nil || capture.Record == nil || files[string(capture.Record.Source.Name)] == nil {
@@ -71,9 +71,11 @@ func TestCheck_FailedRequestIsNamedAndPassesNoRule(t *testing.T) {
 					continue
 				}
 				isCompared[kind] = true
-				for _, failure := range withEachFailure(files, string(capture.Record.Source.Name)) {
+				for k, failure := range withEachFailure(files, string(capture.Record.Source.Name)) {
 					tried.Store(failure.row, true)
-					compareWithFailure(t, before, failure)
+					if sweep.Takes(i+k, 5) {
+						compareWithFailure(t, before, failure)
+					}
 				}
 			}
 		})

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/load"
@@ -46,7 +47,7 @@ func realExports(t *testing.T) (exports []realExport) {
 		return g
 	}
 	seen := make(map[[2]string]bool)
-	for _, capture := range captures {
+	for _, capture := range sweep.Every(3, captures) {
 		files := make(fstest.MapFS)
 		var contents [2]string
 		for _, name := range capture.Files {
@@ -117,8 +118,11 @@ func TestGoldenFiles_NoticeWhatDiffReports(t *testing.T) {
 			}
 		}
 	}
-	if pairs < 5000 || rewinds < 100 {
-		t.Errorf("compared %d pairs with %d rewinds, want at least 5000 and 100", pairs, rewinds)
+	if want := sweep.Size(500, 5000); pairs < want {
+		t.Errorf("compared %d pairs, want at least %d", pairs, want)
+	}
+	if want := sweep.Size(10, 100); rewinds < want {
+		t.Errorf("compared %d pairs with a rewind, want at least %d", rewinds, want)
 	}
 }
 
@@ -164,8 +168,8 @@ func TestDiffOnlyNew_FailsOnHarmAndPassesRoutine(t *testing.T) {
 	}
 	t.Log(seen)
 	for _, kind := range []string{"restore", "edit", "error", "warning", "seal", "trim", "restart"} {
-		if seen[kind] < 10 {
-			t.Errorf("%d pairs have a change of the kind %q, want at least 10", seen[kind], kind)
+		if want := sweep.Size(1, 10); seen[kind] < want {
+			t.Errorf("%d pairs have a change of the kind %q, want at least %d", seen[kind], kind, want)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"restate-lint/internal/postmortem/timeline"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
@@ -38,7 +39,7 @@ func TestTimeline_LongerLogsStillTellEndedOutages(t *testing.T) {
 	tree := archives.NewFS(os.DirFS(testpath.Captures("")))
 	isLog := func(name string) bool { return path.Ext(strings.TrimSuffix(name, ".gz")) == ".log" }
 	names := lists.Filter(filesBelow(t, tree, "."), isLog)
-	sets := lists.GroupBy(names, path.Dir)
+	sets := sweep.Every(8, lists.GroupBy(names, path.Dir))
 	followed := 0
 	for _, set := range sets {
 		logs := lists.Map(set, func(name string) datedLog { return readLog(t, tree, name) })

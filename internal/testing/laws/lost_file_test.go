@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testcapture"
 )
 
@@ -56,6 +57,9 @@ func compareWithEachLostFile(t *testing.T, original fstest.MapFS) {
 		for damage, remainder := range map[string]*fstest.MapFile{
 			"absent": nil, "empty": {}, "truncated": {Data: bytes.TrimRight(file.Data[:len(file.Data)/2], "\n")},
 		} {
+			if remainder != nil && !sweep.IsFull() {
+				continue
+			}
 			files := maps.Clone(original)
 			if files[name] = remainder; remainder == nil {
 				delete(files, name)

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/postmortem/timeline"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
@@ -158,8 +159,11 @@ func TestTimeline_LogsShowOnlyRealRestoresAndReplacements(t *testing.T) {
 	if len(sets) < 50 {
 		t.Errorf("found %d sets of logs, want at least 50", len(sets))
 	}
-	for _, set := range sets {
+	for i, set := range sets {
 		dir := recordingOf(set[0])
+		if discontinuities[dir] == "" && !sweep.Takes(i, 8) {
+			continue
+		}
 		logs := lists.Map(set, func(name string) datedLog { return readLog(t, tree, name) })
 		logs = lists.Filter(logs, func(log datedLog) bool { return len(log.times) > 0 }) // RocksDB has .log files too
 		if len(logs) == 0 {

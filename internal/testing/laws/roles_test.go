@@ -24,7 +24,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// By default, the law takes one full capture of each kind, and the roles in turn. An exhaustive sweep
+// The law takes one full capture of each kind, and the roles in turn. An exhaustive sweep
 // takes every role of every full capture. One node drops the role, or in every fourth capture all nodes.
 func TestRemovable_RoleAgreesWithManifest(t *testing.T) {
 	if testing.Short() {
@@ -67,14 +67,14 @@ func TestRemovable_RoleAgreesWithManifest(t *testing.T) {
 		}
 	}
 	for _, set := range testcapture.RealSets(t) {
-		t.Run(set.Name, func(t *testing.T) { compareAll(t, set.Find(t)) })
+		t.Run(set.Name, func(t *testing.T) { compareAll(t, set.Sample(t)) })
 	}
 	t.Run("recordings", func(t *testing.T) { compareAll(t, recordedCaptures(t)) })
 	t.Cleanup(func() { // which waits for the parallel subtests
 		t.Logf("the answers: %v", answers)
 		for _, answer := range []health.Answer{health.Yes, health.No, health.Undecided} {
-			if answers[answer] < 5 {
-				t.Errorf("the answer %s was compared %d times, want at least 5", answer, answers[answer])
+			if want := sweep.Size(1, 5); answers[answer] < want {
+				t.Errorf("the answer %s was compared %d times, want at least %d", answer, answers[answer], want)
 			}
 		}
 	})

@@ -4,9 +4,12 @@ import (
 	"flag"
 	"iter"
 	"math/rand/v2"
+	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/sweep"
 )
 
 // rapid draws a new seed for each run unless it is given one. This runs after rapid has read the
@@ -21,10 +24,24 @@ func init() {
 
 func seed() uint64 { return flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64) }
 
+func checks() int { return flag.Lookup("rapid.checks").Value.(flag.Getter).Get().(int) }
+
+// scaleChecks lowers rapid's default number of cases unless the sweep is full. It leaves a number
+// that the user has set, and -short lowers the number by itself.
+var scaleChecks = sync.OnceFunc(func() {
+	if checks() != 100 || testing.Short() || sweep.IsFull() {
+		return
+	}
+	if err := flag.Set("rapid.checks", "30"); err != nil {
+		panic(err)
+	}
+})
+
 // Check is rapid.Check with the seed of this package. property must report failures through its
 // own argument and not through t, or rapid can neither shrink nor save the counterexample.
 func Check(t *testing.T, property func(*rapid.T)) {
 	t.Helper()
+	scaleChecks()
 	rapid.Check(t, property)
 }
 
@@ -34,10 +51,11 @@ func Rand(stream uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(seed(), stream)) //nolint:gosec // tests need repeatable numbers
 }
 
-// Cases returns the number of random cases for a test that has n of them by default. The result is
-// at least 1.
+// Cases returns the number of random cases for a test that has n of them in a full sweep. The
+// result is at least 1.
 func Cases(n int) int {
-	percent := flag.Lookup("rapid.checks").Value.(flag.Getter).Get().(int)
+	scaleChecks()
+	percent := checks()
 	if testing.Short() {
 		percent /= 5
 	}

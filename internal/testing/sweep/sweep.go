@@ -44,12 +44,17 @@ func OnePerKind[T any, K comparable](inputs []T, kindOf func(T) K) (sample []T) 
 // Every returns every nth input, beginning with the first, or all inputs in a full sweep. It is
 // for inputs that have no kinds, or whose kind costs as much to find as the test itself.
 func Every[T any](n int, inputs []T) (sample []T) {
-	step := Size(n, 1)
-	for i := 0; i < len(inputs); i += step {
-		sample = append(sample, inputs[i])
+	for i, input := range inputs {
+		if Takes(i, n) {
+			sample = append(sample, input)
+		}
 	}
 	return sample
 }
+
+// Takes reports whether [Every] takes the input with the index i, of every n. In nested loops, pass
+// the sum of the indexes: the sample then has all values of each loop, but not all combinations.
+func Takes(i, n int) bool { return i%n == 0 || IsFull() }
 
 // Size returns full in a full sweep, and otherwise sample. It is for a number that depends on the
 // extent, such as the count of random cases, or the least number of inputs that a test must reach.

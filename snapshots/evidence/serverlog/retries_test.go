@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/text"
 )
@@ -132,7 +133,8 @@ func TestDropOldMessages_KeepsBothEndsOfRetries(t *testing.T) {
 		want := retrySummary{
 			PeerDeaths: 1, Starts: attempts, Failures: attempts, FirstFailure: retriesBegin, LastFailure: end - loop.period,
 		}
-		for layout, layOut := range logLayouts {
+		for _, layout := range sweep.Every(3, slices.Sorted(maps.Keys(logLayouts))) {
+			layOut := logLayouts[layout]
 			t.Run(name+"/"+layout+"/goes on", func(t *testing.T) {
 				logs := readFiles(t, layOut(lines))
 				if diff := cmp.Diff(want, summarizeRetries(logs[0], loop.reason)); diff != "" {
