@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testalloc"
 )
 
@@ -56,6 +57,9 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 	const maxAllocatedBytes = 300 << 20 // cumulative; the peak heap is about half of this
 	for name, files := range pathologicalCaptures() {
 		t.Run(name, func(t *testing.T) {
+			if name == "empty segments" && !sweep.IsFull() {
+				t.Skip("the slowest capture is left to a full sweep")
+			}
 			dir := t.TempDir()
 			for file, text := range files {
 				path := filepath.Join(dir, file)
@@ -134,6 +138,9 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 		"unknown members": {"nodes_config.json": nodes, "sql-logs.json": "[" + strings.Join(rows, ",") + "]"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "unknown members" && !sweep.IsFull() {
+				t.Skip("the slowest capture is left to a full sweep")
+			}
 			dir, size := t.TempDir(), 0
 			for file, text := range files {
 				size += len(text)

@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/testing/sweep"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -85,8 +86,8 @@ func TestGates_GiveNoYesAfterLossOfLiveFiles(t *testing.T) {
 		"upgrades/slow-migration.tar.gz":              {"whatif --without N1"},
 	} {
 		files := readFiles(t, testpath.Captures(name))
-		for lost := range files {
-			if path.Base(path.Dir(lost)) != "restatectl" {
+		for i, lost := range slices.Sorted(maps.Keys(files)) {
+			if path.Base(path.Dir(lost)) != "restatectl" || !sweep.Takes(len(name)+i, 3) {
 				continue
 			}
 			for _, bases := range [][]string{{path.Base(lost)}, {path.Base(lost), "capture.json"}} {
