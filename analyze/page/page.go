@@ -69,8 +69,10 @@ type Page struct {
 	// CaptureDir is the directory of the capture that the page describes, for the positions of its
 	// mistakes. It is a result of Options.ReachableDir.
 	CaptureDir string
-	// RefersToAll is set by ReferToAll.
+	// RefersToAll is set if the page leaves out something that ShowAll prints. See ReferToAll.
 	RefersToAll bool
+	// IsHypothetical is copied to each block that is added. See Block.IsHypothetical.
+	IsHypothetical bool
 }
 
 // ReferToAll returns the words that lead the reader to what only ShowAll prints. inTerminal names
@@ -118,6 +120,12 @@ type Block struct {
 	IsAlarm bool
 	// IsOutcome marks the block of AddOutcome.
 	IsOutcome bool
+	// Task is a short sentence for what a paragraph asks the reader to do next, or "". An HTML page
+	// shows it at the top, so it must be safe to follow without the rest of the page.
+	Task string
+	// IsHypothetical marks a block about a failure that has not happened, or a change that may not be
+	// allowed. Its steps are not the next thing to do.
+	IsHypothetical bool
 	// IsProhibition marks a block that says what the operator must not do.
 	IsProhibition    bool
 	Level            int
@@ -208,6 +216,7 @@ type EventRow struct {
 
 // AddBlock adds b, and returns it for further changes.
 func (p *Page) AddBlock(b Block) *Block {
+	b.IsHypothetical = p.IsHypothetical
 	b.IsNested = p.openItem != nil && b.Indent > p.openItem.Indent
 	if !b.IsNested {
 		p.openItem = nil

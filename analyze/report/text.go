@@ -16,6 +16,9 @@ import (
 var PlanPointer = page.Join(
 	"For the remediation, run ", page.Code.Span("restate-lint check --steps"), " on the capture.")
 
+// PlanPointerTask is the page.Block.Task of PlanPointer.
+const PlanPointerTask = "Run `restate-lint check --steps` on the capture."
+
 // VisibleProblems returns the problems of r whose severity is at least t.MinSeverity. The results
 // are copies, from which the effects below that severity are removed.
 func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Problem) {

@@ -74,6 +74,7 @@ func TestMap_FailureRemovesNoMarkOfRisk(t *testing.T) {
 // overflows is a script that opens all details of a page, and returns what is wider than its place.
 const overflows = `(() => {
 	document.querySelectorAll("details").forEach(e => { e.open = true });
+	document.body.style.fontFamily = '"DejaVu Sans", Verdana, sans-serif'; // the widest common fallbacks
 	return [document.documentElement, ...document.querySelectorAll(".table")].filter(e => e.scrollWidth > e.clientWidth)
 		.map(e => e.tagName + " is " + e.scrollWidth + " pixels wide");
 })()`

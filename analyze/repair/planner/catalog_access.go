@@ -155,7 +155,8 @@ var accessActions = []definition{
 	// PreserveCluster applies while a start can lose writes. The disks of Args.Nodes may be needed.
 	{
 		kind: actions.PreserveCluster, phase: phaseInvestigate, isPassive: true, onlyPreserves: true,
-		do: "Leave the running nodes as they are. Do not let any other node start, not even automatically.",
+		do:      "Leave the running nodes as they are. Do not let any other node start, not even automatically.",
+		summary: "leave the running nodes as they are, and do not let another node start",
 
 		vary: varyPreserveCluster,
 	},

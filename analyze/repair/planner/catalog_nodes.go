@@ -133,6 +133,7 @@ var nodeRepairActions = []definition{
 		do:           "Add log-server to the roles of {nodes}, and restart {it on its|each on its} original disk.",
 		reason:       "Restate sends its requests to a member without the role, and gets no answer.",
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
+		summary:      "give the log-server role back to {nodes}",
 
 		warnKeepRunning: true,
 		takesDown:       restartsNodes,

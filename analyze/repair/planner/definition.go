@@ -84,7 +84,7 @@ type definition struct {
 	// replacesEverywhere appends the result of EverywhereWarning to the warning.
 	replacesEverywhere bool
 	// omission determines whether a short report may replace the step by a summary of the plan.
-	// summary, if not empty, describes the step there. The default is the title of the step.
+	// summary, if not empty, describes the step there and in SummaryOf. The default is the title of the step.
 	omission omission
 	summary  message.Template
 	// vary, if not nil, adapts the wording to the arguments or to the cluster. It edits a copy of the

@@ -151,6 +151,11 @@ func goalTitle(steps []actions.Step) string {
 // to a step if the reader may have another plan, in which the steps are numbered differently.
 func TitleOf(step actions.Step) string { return goalTitle([]actions.Step{step}) }
 
+// SummaryOf is like TitleOf, but prefers the summary in the catalog, which is more specific.
+func SummaryOf(step actions.Step) string {
+	return cmp.Or(wording.Capitalize(step.Args.Expand(definitionOf(step.Action).summary).String()), TitleOf(step))
+}
+
 // NodesOf returns the nodes that step acts on, or brings back.
 func NodesOf(step actions.Step) []cluster.NodeID {
 	if owners := diskOwners(actions.List{step.Action.For(step.Args)}); len(owners) > 0 {

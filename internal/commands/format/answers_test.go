@@ -107,22 +107,24 @@ func TestAnswer_MarkdownAndHTMLGoldens(t *testing.T) {
 	}
 }
 
-// Every word of the terminal output must also appear in the Markdown and HTML output.
+// Every word of the terminal output must also appear in the Markdown and HTML output. A web page
+// has a plan where a terminal points to one, so its text is built with IsWebPage.
 func TestAnswer_MarkdownAndHTMLContainEveryWordOfText(t *testing.T) {
 	// browsers generate the step numbers
 	word, number := regexp.MustCompile(`[a-z0-9]+`), regexp.MustCompile(`(?m)^ +\d+\. `)
 	for _, q := range answerCases() {
 		t.Run(q.name, func(t *testing.T) {
 			out := renderInAllFormats(t, q.answer())
-			wanted := word.FindAllString(strings.ToLower(number.ReplaceAllString(string(out["text"]), "")), -1)
-			if len(wanted) < 40 {
-				t.Errorf("the text has %d words, want at least 40:\n%s", len(wanted), out["text"])
-			}
+			texts := map[string]string{"markdown": string(out["text"]), "html": page.Options{IsWebPage: true}.Render(q.answer())}
 			withoutTags := tagPattern.ReplaceAllString(string(withoutUnreviewedContent(out["html"])), " ")
 			for name, shown := range map[string]string{
 				"markdown": string(out["markdown"]),
 				"html":     html.UnescapeString(withoutTags),
 			} {
+				wanted := word.FindAllString(strings.ToLower(number.ReplaceAllString(texts[name], "")), -1)
+				if len(wanted) < 40 {
+					t.Errorf("the text has %d words, want at least 40:\n%s", len(wanted), texts[name])
+				}
 				have := word.FindAllString(strings.ToLower(shown), -1)
 				for _, w := range wanted {
 					if i := slices.Index(have, w); i >= 0 {

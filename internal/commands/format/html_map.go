@@ -28,16 +28,15 @@ type htmlMap struct {
 	// RestartBan and Safeguards are those of the verdict.
 	RestartBan, Safeguards string
 	// Warnings say which nodes the gate for restarts does not let stop. No selection hides them.
-	Warnings []stopWarning
-	// PlanStopsNodes is set if a step stops a node, which a warning must not seem to forbid.
-	PlanStopsNodes bool
-	Unresponsive   []cluster.NodeID
+	Warnings     []stopWarning
+	Unresponsive []cluster.NodeID
 	// HasManyPartitions is set if a table with a column for each partition would be too wide.
 	HasManyPartitions bool
 
 	isDamaged bool // the layout may lack nodes, logs or partitions
 	hasOutage bool
-	// absences says for each absent nodeset member why it is absent, and which segments need it.
+	steps     []actions.Step // the whole plan
+	// absences says for each absent or unusable nodeset member which segments need it.
 	absences map[cluster.NodeID]string
 }
 
@@ -56,10 +55,10 @@ type htmlNode struct {
 	IsWarning   bool   // State is shown as a warning: the node is not known to be down
 	Impact      string // what becomes unavailable if the node fails
 	IsCritical  bool
-	ShortImpact string // State, or the number of affected partitions, for the compact map
+	ShortImpact string // the number of affected partitions, for the compact map
 	// Warning is nil if the node may stop, or is not registered.
 	Warning *stopWarning
-	// NeededBy holds the logs with a segment that still needs the node, if the node is absent.
+	// NeededBy holds the logs with a segment that still needs the node, if it is absent or unusable.
 	NeededBy map[cluster.LogID]bool
 }
 
@@ -75,14 +74,28 @@ func findAbsentMembers(result *diagnosis.Result) map[cluster.NodeID][]*lint.Find
 	return findings
 }
 
-// addAbsence records which segments list node, according to the finding f about its absence.
-func (m *htmlMap) addAbsence(node *htmlNode, f *lint.Finding) {
+// addIfUnusable records which untrimmed segments list node, if it has lost its copies, or lacks the
+// log-server role that it needs to serve them.
+func (m *htmlMap) addIfUnusable(node *htmlNode, result *diagnosis.Result) {
+	member := diagnosis.LookupMember(result.Capture, node.Node)
+	if member.Class != cluster.Registered || !member.IsLost() && !member.AwaitsRole() {
+		return
+	}
+	segments := noderefs.ForNodes(result.Snapshot, node.Node).Lookup(node.Node).Nodesets.Filter(noderefs.Untrimmed)
+	if len(segments) > 0 {
+		ranges := lists.Map(segments.IDs(), func(id cluster.LogletID) lint.Range { return lint.SegmentRange(id, 0) })
+		m.addAbsence(node, member.Label()+", but still in "+segments.Tally().String(), lint.NewSet(lint.SegmentUnit, ranges...))
+	}
+}
+
+// addAbsence records that the affected segments list node. title says why that is a problem.
+func (m *htmlMap) addAbsence(node *htmlNode, title string, affected lint.Set) {
 	const maxListedRanges = 12
-	for _, segments := range f.Affected.Ranges {
+	for _, segments := range affected.Ranges {
 		node.NeededBy[segments.Log] = true
 	}
-	loglets := page.Options{}.TruncateList(logletRanges(f.Affected.Untrimmed()), maxListedRanges)
-	description := wording.JoinNonEmpty(": ", f.Title, strings.Join(loglets, ", "))
+	loglets := page.Options{}.TruncateList(logletRanges(affected.Untrimmed()), maxListedRanges)
+	description := wording.JoinNonEmpty(": ", title, strings.Join(loglets, ", "))
 	m.absences[node.Node] = wording.JoinWithDots(m.absences[node.Node], description)
 }
 
@@ -102,21 +115,24 @@ func logletRanges(set lint.Set) []string {
 func (m *htmlMap) ScriptData() any {
 	layout := *m.Layout
 	layout.Nodes = slices.Clone(layout.Nodes)
+	stoppedBy := make(map[cluster.NodeID]string)
 	for i := range layout.Nodes {
 		n := &layout.Nodes[i]
 		n.Name = text.Untrusted(n.Name.String())
 		n.Address = text.Untrusted(n.Address.String())
+		stoppedBy[n.Node] = m.nameStepsThatStop(n.Node)
 	}
-	warnings := make(map[diagnosis.StopAnswer]*stopWarning)
+	warnings, excepting := make(map[diagnosis.StopAnswer]*stopWarning), make(map[diagnosis.StopAnswer]*stopWarning)
 	for _, failure := range layout.Failures {
-		warnings[failure.Stop] = newStopWarning(failure.Stop, "{nodes}")
+		warnings[failure.Stop] = newStopWarning(failure.Stop, "{nodes}", "")
+		excepting[failure.Stop] = newStopWarning(failure.Stop, "{nodes}", "{steps}")
 	}
 	data := map[string]any{
 		"layout": &layout, "warnings": warnings, "hasDownNodes": len(m.Unresponsive) > 0, "isDamaged": m.isDamaged,
-		"absences": m.absences,
+		"absences": m.absences, "stoppedBy": stoppedBy, "warningsWithSteps": excepting,
 	}
 	if layout.Incomplete {
-		data["notSimulated"] = newStopWarning(diagnosis.NotSimulated, "{nodes}")
+		data["notSimulated"] = newStopWarning(diagnosis.NotSimulated, "{nodes}", "")
 	}
 	return data
 }
@@ -142,10 +158,9 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 		absences:          make(map[cluster.NodeID]string),
 		RestartBan:        result.Verdict.RestartBan,
 		Safeguards:        result.Verdict.Safeguards,
+		steps:             slices.Concat(result.Steps, result.LaterSteps),
 	}
-	clusterMap.Warnings = stopWarnings(result.Layout)
-	clusterMap.PlanStopsNodes = slices.ContainsFunc(slices.Concat(result.Steps, result.LaterSteps),
-		func(step actions.Step) bool { return step.Downtime.AnyNode || len(step.Downtime.Nodes) > 0 })
+	clusterMap.Warnings = clusterMap.stopWarnings()
 	clusterMap.setSummary(result, clusterMap.addNodes(result))
 	return clusterMap
 }
@@ -157,7 +172,10 @@ func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID)
 	for _, described := range result.Layout.Nodes {
 		node := htmlNode{NodeDescription: described, NeededBy: make(map[cluster.LogID]bool)}
 		for _, f := range absent[described.Node] {
-			m.addAbsence(&node, f)
+			m.addAbsence(&node, f.Title, f.Affected)
+		}
+		if absent[described.Node] == nil && described.Usage != nil {
+			m.addIfUnusable(&node, result)
 		}
 		node.setState(result.Health)
 		isReferenced := described.Usage != nil && described.Usage.Open+described.Usage.Sealed > 0
@@ -166,9 +184,9 @@ func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID)
 		}
 		forecast := forecasts[described.Node.String()]
 		node.Impact, node.IsCritical = m.describeImpact(&node, forecast)
-		node.ShortImpact = cmp.Or(node.State, countImpact(forecast))
+		node.ShortImpact = wording.If(!node.IsDown, countImpact(forecast))
 		if answer, isRegistered := m.Stops[described.Node]; isRegistered {
-			node.Warning = newStopWarning(answer, described.Node.String())
+			node.Warning = newStopWarning(answer, described.Node.String(), m.nameStepsThatStop(described.Node))
 		}
 		if node.IsCritical {
 			critical = append(critical, described.Node)

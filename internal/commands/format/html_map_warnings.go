@@ -1,12 +1,15 @@
 package format
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
@@ -36,20 +39,22 @@ var obstacleClauses = map[health.Obstacle]string{
 	health.NoLiveState:         "the capture lacks live state",
 }
 
-// newStopWarning returns the warning against stopping nodes, or nil if the answer is yes.
-func newStopWarning(stop diagnosis.StopAnswer, nodes string) *stopWarning {
+// newStopWarning returns the warning against stopping nodes, or nil if the answer is yes. steps
+// names the steps of the plan that stop some of the nodes anyway, such as "step 1". It may be empty.
+func newStopWarning(stop diagnosis.StopAnswer, nodes, steps string) *stopWarning {
 	if stop == diagnosis.NotSimulated {
 		const reason = " before whatif allows it: the cluster is too large to simulate every failure."
 		return &stopWarning{"ask whatif", "Do not stop " + nodes + reason, page.Amber}
 	}
 	reason := wording.If(obstacleClauses[stop.Obstacle] != "", ": "+obstacleClauses[stop.Obstacle]) + "."
+	only, except := wording.If(steps != "", "stop only in "+steps), wording.If(steps != "", ", except in "+steps)
 	switch stop.Answer {
 	case health.Yes:
 		return nil
 	case health.No:
-		return &stopWarning{"do not stop", "Do not stop " + nodes + reason, page.Red}
+		return &stopWarning{cmp.Or(only, "do not stop"), "Do not stop " + nodes + except + reason, page.Red}
 	case health.Wait:
-		return &stopWarning{"do not stop yet", "Do not stop " + nodes + " yet" + reason, page.Amber}
+		return &stopWarning{cmp.Or(only, "do not stop yet"), "Do not stop " + nodes + " yet" + except + reason, page.Amber}
 	}
 	colour := page.Amber
 	if stop.Obstacle == health.NoLiveState { // no reason for alarm: every export lacks it
@@ -58,16 +63,23 @@ func newStopWarning(stop diagnosis.StopAnswer, nodes string) *stopWarning {
 	return &stopWarning{"stop: unknown", "Stopping " + nodes + " may not be safe" + reason, colour}
 }
 
+// nameStepsThatStop returns the steps that stop or restart any of the nodes, such as "step 1", or "".
+func (m *htmlMap) nameStepsThatStop(nodes ...cluster.NodeID) string {
+	return report.NamePlanSteps(lists.Filter(m.steps, func(step actions.Step) bool {
+		return step.Downtime.AnyNode || lists.Overlap(step.Downtime.Nodes, nodes)
+	}))
+}
+
 // stopWarnings returns one warning for each group of nodes with the same answer, refusals first.
-func stopWarnings(layout *diagnosis.Layout) []stopWarning {
+func (m *htmlMap) stopWarnings() []stopWarning {
 	var warnings []stopWarning
-	answerFor := func(id cluster.NodeID) diagnosis.StopAnswer { return layout.Stops[id] }
-	for _, ids := range lists.GroupBy(slices.Sorted(maps.Keys(layout.Stops)), answerFor) {
+	answerFor := func(id cluster.NodeID) diagnosis.StopAnswer { return m.Stops[id] }
+	for _, ids := range lists.GroupBy(slices.Sorted(maps.Keys(m.Stops)), answerFor) {
 		nodes := wording.JoinOr(ids)
-		if len(ids) == len(layout.Stops) {
+		if len(ids) == len(m.Stops) {
 			nodes = "any node"
 		}
-		if warning := newStopWarning(answerFor(ids[0]), nodes); warning != nil {
+		if warning := newStopWarning(answerFor(ids[0]), nodes, m.nameStepsThatStop(ids...)); warning != nil {
 			warnings = append(warnings, *warning)
 		}
 	}

@@ -30,14 +30,22 @@ func takeOutcome(blocks []*page.Block) (heading page.RichText, others []*page.Bl
 	return heading, others
 }
 
-// withoutGreen returns a copy of text that does not look like an all-clear.
-func withoutGreen(text page.RichText) page.RichText {
-	return lists.Map(text, func(span page.Span) page.Span {
-		if span.Style == page.Green {
-			span.Style = page.Plain
+// removeGreen changes the text of d, so that no part of it looks like an all-clear.
+func (d htmlDocument) removeGreen() {
+	var texts []page.RichText
+	for _, b := range slices.Concat(d.Blocks, d.SkippedBlocks, d.TaskBlocks, d.FullBlocks) {
+		texts = append(texts, b.Label, b.Body)
+	}
+	for _, article := range d.Clusters {
+		texts = append(texts, article.Headline, article.Lead)
+	}
+	for _, text := range texts {
+		for i := range text {
+			if text[i].Style == page.Green {
+				text[i].Style = page.Plain
+			}
 		}
-		return span
-	})
+	}
 }
 
 // setHeadline sets the top of the article, and the caveats at its end. If the text report has to add
@@ -51,12 +59,13 @@ func (c *htmlCluster) setHeadline(verdict page.RichText) {
 	if c.Headline == nil {
 		c.Headline = verdict
 	} else {
-		c.Verdict, c.Lead = c.Headline[0].Text, withoutGreen(verdict)
+		c.Verdict, c.Lead = c.Headline[0].Text, verdict
 	}
 }
 
 // answerBlocks returns the blocks of p, the page of an answer with the outcome o, with that outcome
-// at the top. Unless the run passes, a first headline that is no alarm gives way to the outcome.
+// at the top. Unless the run passes, only alarms remain headlines, and if the first headline is not
+// an alarm, the outcome is the only one.
 func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
 	stated, blocks := takeOutcome(p.Blocks)
 	if o.State == "" {
@@ -64,15 +73,19 @@ func answerBlocks(p *page.Page, o outcome.Outcome) []*page.Block {
 	}
 	first := max(slices.IndexFunc(blocks, func(b *page.Block) bool { return b.IsHeadline }), 0)
 	blocks[first].IsHeadline = true
-	switch isAlarm := blocks[first].IsAlarm; {
-	case o.State == outcome.Passed, isAlarm && stated == nil:
+	if o.State == outcome.Passed {
 		return blocks
-	case isAlarm:
+	}
+	isAlarm := blocks[first].IsAlarm
+	for _, b := range blocks {
+		b.IsHeadline = b.IsHeadline && b.IsAlarm && isAlarm
+	}
+	if !isAlarm {
+		heading := &page.Block{Kind: page.ParagraphBlock, Body: outcomeHeading(o.In(p.CaptureDir)), IsHeadline: true}
+		return slices.Insert(blocks, 0, heading)
+	}
+	if stated != nil {
 		return slices.Insert(blocks, first+1, &page.Block{Kind: page.ParagraphBlock, Body: stated})
 	}
-	for _, b := range blocks {
-		b.IsHeadline, b.Body = false, withoutGreen(b.Body)
-	}
-	heading := &page.Block{Kind: page.ParagraphBlock, Body: outcomeHeading(o.In(p.CaptureDir)), IsHeadline: true}
-	return slices.Insert(blocks, 0, heading)
+	return blocks
 }

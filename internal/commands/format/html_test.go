@@ -28,7 +28,7 @@ var (
 	unreviewedEndPattern   = regexp.MustCompile(`</(?:style|script|details)>`)
 	cspHashPattern         = regexp.MustCompile(`sha256-[^']*`)
 	tagPattern             = regexp.MustCompile(`<[^>]*>`)
-	allowedTagPattern      = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|open|placeholder|role|scope|title|type|value)(="[^"<>]*")?| href="#capture(s|-[0-9]+)")*)>$`)
+	allowedTagPattern      = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|open|placeholder|role|scope|title|type|value)(="[^"<>]*")?| href="#(first|captures|capture-[0-9]+(-[a-z]+)?)")*)>$`)
 )
 
 // withoutUnreviewedContent empties the styles, scripts and rule documentation of page, which HTML

@@ -84,6 +84,7 @@ func (r *Report) lacksLiveState() bool { return r.checked.Health.MissingLiveStat
 // addAlternative adds the verdict for the opposite direction, which is a rollback if an upgrade was
 // requested, and vice versa. It adds the details of that report only with ShowAll.
 func addAlternative(p *page.Page, other *Report) {
+	p.IsHypothetical = true
 	if p.ShowAll {
 		p.AddSection("Alternative: ", upgradeVerdict(other), describeProgress(other))
 		addUpgradeProgress(p, other)

@@ -38,7 +38,7 @@ func addObstacles(p *page.Page, result *Report) (omitted []string) {
 	switch {
 	case isWait && lists.All(work, isSentence):
 		p.AddLine(cmp.Or(formatParagraph(work), "Ask again on a new capture."))
-	case !p.ShowAll && result.leavesRepairToCheck():
+	case !p.ShowAll && !p.IsWebPage && result.leavesRepairToCheck():
 		omitted = addRepairSummary(p, result, steps)
 	default:
 		p.AddStepsSection("Remediation", steps)

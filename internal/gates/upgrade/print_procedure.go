@@ -15,6 +15,7 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	if result.lacksLiveState() {
 		addLiveStateRequest(p, result)
 	}
+	p.IsHypothetical = true // on a page that does not pass, the go is withheld
 	if result.hasMigrated() {
 		p.AddLine("The prohibitions of the upgrade have ended: you may edit state, use scopes and send delayed calls.")
 	}
@@ -67,7 +68,7 @@ func addLiveStateRequest(p *page.Page, result *Report) {
 	run := "Run this " + result.checked.CapturePlace() + wording.If(!result.isComplete(), " before any restart") + ":"
 	if result.isGoWithheld && result.checked.Health.NeedsLiveState() { // the headline omits the cluster name
 		p.AddLine("The capture", wording.If(result.ClusterName != "", " of "+result.ClusterName.String()),
-			" does not show ", missing, ". ", diagnosis.AssumeHealthyHint, " ", run)
+			" does not show ", missing, ". ", diagnosis.AssumeHealthyHint, " ", run).Task = diagnosis.LiveStateTask
 	} else {
 		p.AddLine("The capture does not show ", missing,
 			", nor which features, options, old SDKs and known faults matter. ", run)

@@ -113,6 +113,7 @@ func isUndecidedWithCause(result *WhatIf) bool {
 
 // addStateAfter adds the status of the cluster without the selected nodes.
 func addStateAfter(p *page.Page, result *WhatIf) {
+	p.IsHypothetical = true
 	p.AddSection("What check would report without " + wording.JoinAnd(result.AssumedDown))
 	after := diagnosis.StatusVerdict(result.After)
 	p.AddLine(diagnosis.StyledVerdict(after), " ", after.Caveats, " ", after.Details)

@@ -37,6 +37,7 @@ func addDiff(p *page.Page, diff *Diff) {
 	}
 	report.AddMeanwhile(p, diff.Prohibition)
 	hasChanges := diff.HasChanges()
+	p.RefersToAll = hasChanges // the lists of changes are cut off
 	diff.removeRedundantEvents()
 	statediff.AddDifference(p, diff.Difference)
 	statediff.AddPlanPointer(p, diff.Difference)

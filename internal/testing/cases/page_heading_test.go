@@ -27,9 +27,12 @@ var (
 	failurePattern = regexp.MustCompile(`class="red">|class="amber">WAIT`)
 	doubtPattern   = regexp.MustCompile(`(?i)class="(red|amber)">[^<]*(not checked|unknown|incomplete)|The check is incomplete`)
 	outcomePattern = regexp.MustCompile(`class="red">(Failed|Not checked)<`)
+
+	firstLinkPattern = regexp.MustCompile(`<p class="first">.*?href="#([^"]*)"`)
 )
 
-// checkHeading compares the first heading of the page that command writes with its exit code.
+// checkHeading compares the first heading and the colours of the page that command writes with its exit
+// code, and follows the link to the first thing to do.
 func checkHeading(t *testing.T, command, path string) {
 	t.Helper()
 	args := strings.Fields(command)
@@ -48,8 +51,14 @@ func checkHeading(t *testing.T, command, path string) {
 	case got.exit != 0:
 		isTrue = doubtPattern.MatchString(heading)
 	}
-	if heading == "" || !isTrue || got.exit != 0 && strings.Contains(heading, `class="green"`) {
+	if heading == "" || !isTrue {
 		t.Errorf("%s exits with %d, but its page begins with %q", command, got.exit, heading)
+	}
+	if _, green, isGreen := strings.Cut(got.text, `class="green">`); isGreen && got.exit != 0 {
+		t.Errorf("%s exits with %d, but its page has %.30q in green", command, got.exit, green)
+	}
+	if link := firstLinkPattern.FindStringSubmatch(got.text); link != nil && !strings.Contains(got.text, ` id="`+link[1]+`"`) {
+		t.Errorf("the first thing to do on the page of %s links to #%s, which does not exist", command, link[1])
 	}
 }
 
@@ -71,6 +80,67 @@ func TestPage_HeadingOfEachExampleFollowsExitCode(t *testing.T) {
 		t.Run(example, func(t *testing.T) {
 			for _, command := range pageCommands {
 				checkHeading(t, command, testpath.Module("snapshots/examples/"+example))
+			}
+		})
+	}
+}
+
+func TestPage_HeadingFollowsExitCodeWithManyPartitions(t *testing.T) {
+	t.Parallel()
+	for name, path := range map[string]string{
+		"24 partitions": "traffic/overloaded-machine.tar.gz", "128 partitions": "absent-members/every-fourth-log.tar.gz",
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, command := range []string{
+				"check", "check HEALTHY", "diff HEALTHY", "whatif --without N1", "removable N1", "upgrade --to 1.8", "timeline",
+			} {
+				checkHeading(t, command, testpath.Captures(path))
+			}
+		})
+	}
+}
+
+// The line summarizes a step, and has none of the instructions that need its checks and warnings.
+func TestPage_BeginsWithFirstThingToDo(t *testing.T) {
+	t.Parallel()
+	const roles = "internal/testing/testdata/absent-members/roles-dropped-after-a-drain/after.tar.gz"
+	const examples = "snapshots/examples/"
+	linePattern := regexp.MustCompile(`<p class="first"><b>(.*?)</b> <a [^>]*>(.*?)</a>`)
+	for _, test := range []struct{ name, command, paths, want string }{
+		{"members without their role", "check", roles, "First: Give the log-server role back to N1 and N2."},
+		{"healthy", "check", examples + "healthy.tar.gz", ""},
+		{"outage that passes", "check --fail-on never", examples + "outage.tar.gz", "First: Bring N2 and N3 back."},
+		{"plan that forks", "check", "internal/testing/testdata/absent-members/two-of-three-removed.tar.gz",
+			"First: If the old disk of N3 or N4 still exists, bring N3 and N4 back."},
+		{"fix of a finding", "check", "internal/testing/testdata/double-faults/invalid-file-of-a-running-node/no-scheme.tar.gz",
+			"First: Correct the configuration."},
+		{"missing export", "check", examples + "minimal/nodes_config.json", "First: Export the missing metadata."},
+		{"fleet", "check", examples + "healthy.tar.gz " + examples + "outage.tar.gz",
+			"First, for outage.tar.gz: Bring N2 and N3 back."},
+		{"series that ends repaired", "check", examples + "history/...", ""},
+		{"gate during an outage", "whatif --without N1", examples + "outage.tar.gz", "First: Bring N2 and N3 back."},
+		{"failure that has not happened", "whatif --all --without N1,N2", examples + "healthy.tar.gz", ""},
+		{"blocked removal", "removable N4", examples + "removed-node/before", "First: Move the work off N4."},
+		{"blocked upgrade", "upgrade --to 1.8.2", examples + "removed-node/after", "First: Create snapshots and trim the logs."},
+		{"diff", "diff", examples + "removed-node/before " + examples + "removed-node/after",
+			"First: Run <code>restate-lint check --steps</code> on the capture."},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			args := append(strings.Fields(test.command), "--format=html")
+			for path := range strings.FieldsSeq(test.paths) {
+				args = append(args, testpath.Module(path))
+			}
+			top, _, isPage := strings.Cut(run(args...).text, "<footer>")
+			if !isPage {
+				t.Fatalf("%s writes %q, want a page", test.command, top)
+			}
+			top, _, _ = strings.Cut(top, "</nav>")
+			got := ""
+			if line := linePattern.FindStringSubmatch(top); line != nil {
+				got = line[1] + " " + line[2]
+			}
+			if got != test.want {
+				t.Errorf("the page of %s begins with %q, want %q", test.command, got, test.want)
 			}
 		})
 	}

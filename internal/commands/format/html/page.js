@@ -25,7 +25,7 @@
   // of their failure or restart. All impacts and warnings are looked up in the forecasts of the
   // report's layout. The script decides nothing.
   function initMap(map) {
-    const { layout, warnings, notSimulated, hasDownNodes, isDamaged, absences } = JSON.parse(map.querySelector("script").textContent);
+    const { layout, warnings, warningsWithSteps, notSimulated, hasDownNodes, isDamaged, absences, stoppedBy } = JSON.parse(map.querySelector("script").textContent);
     const nodeIDs = layout.nodes.map(n => n.node);
     const partitions = new Map(layout.partitions.map(p => [String(p.partition), p]));
     const keyOf = nodes => [...nodes].sort((a, b) => nodeIDs.indexOf(a) - nodeIDs.indexOf(b)).join(" ");
@@ -68,18 +68,19 @@
 
     // selectionWarnings returns the warnings against stopping the selected nodes, as elements. A
     // pair without a forecast of its own has the warnings of its two nodes, and one more if it may
-    // not have been simulated.
+    // not have been simulated. A warning against stopping single nodes excepts the steps that do so.
     function selectionWarnings() {
       const own = failures.get(selectedDomain || keyOf(selectedNodes));
       const forecasts = own ? [own] : selectedNodes.map(id => failures.get(id));
-      const toElement = ({ text, colour }, nodes) =>
-        Object.assign(document.createElement("b"), { className: colour, textContent: text.replace("{nodes}", () => nodes) + " " });
+      const toElement = ({ text, colour }, nodes, steps) =>
+        Object.assign(document.createElement("b"), { className: colour, textContent: text.replace("{steps}", steps).replace("{nodes}", () => nodes) + " " });
       const ofPair = notSimulated && !own && selectedNodes.length > 1 ? [toElement(notSimulated, joinAnd(selectedNodes) + " together")] : [];
       return [...new Set(forecasts.map(f => f.stop))].filter(stop => warnings[stop]).map(stop => {
         const ids = forecasts.filter(f => f.stop === stop).flatMap(f => f.nodes);
         const isOnlyTogether = selectedNodes.every(id => failures.get(id).stop !== stop);
         const nodes = selectedDomain ? selectedDomain.replace(":", " ") : joinAnd(ids) + (isOnlyTogether ? " together" : "");
-        return toElement(warnings[stop], nodes);
+        const steps = selectedDomain || isOnlyTogether ? [] : ids.map(id => stoppedBy[id]).filter(Boolean);
+        return toElement((steps.length ? warningsWithSteps : warnings)[stop], nodes, joinAnd([...new Set(steps)]));
       }).concat(ofPair);
     }
 
@@ -132,14 +133,14 @@
       element.classList.toggle("selected", isSelected);
       (element.querySelector("button") ?? element).setAttribute("aria-pressed", isSelected);
       if (failures.has(id) || isDown) element.classList.toggle("down", isDown !== isSelected);
-      if (state) state.textContent = !isSelected ? initial.get(state).text : isDown ? "restarts" : [initial.get(state).text, "fails"].filter(Boolean).join(", ");
+      if (state) state.textContent = [initial.get(state).text, isSelected && (isDown ? "restarts" : "fails")].filter(Boolean).join(", ");
 
       cell.textContent = initial.get(cell).text;
       cell.className = initial.get(cell).className;
       if (!affectedNodes.length) return;
       if (firstFailure && !isSelected && failures.has(id)) {
         renderSecondFailure(cell, id, firstFailure);
-      } else if (!cell.matches(".red") && (failures.has(id) || isDown && (state || isSelected))) { // a chip keeps showing "down"
+      } else if (!cell.matches(".red") && (failures.has(id) || isDown)) {
         cell.textContent = ""; // a harmless forecast need not hold beside the selection
       }
     }
@@ -210,7 +211,7 @@
       return [
         label, absences[node.node], node.release && `Restate ${node.release}`, node.address, node.roles?.join(", "),
         led.length ? `leads ${formatPartitions(led)}` : isKnown("leader") && "leads no partition",
-        isKnown("nodeset") ? `in ${count(nodesets, "open nodeset")}` : nodesets && `in at least ${count(nodesets, "open nodeset")}`,
+        !absences[node.node] && (isKnown("nodeset") ? `in ${count(nodesets, "open nodeset")}` : nodesets && `in at least ${count(nodesets, "open nodeset")}`),
       ].filter(Boolean).join(" · ");
     }
 
@@ -360,11 +361,17 @@
     if (days > 0) time.textContent = ` (${count(days, "day")} ago)`;
   }
 
+  // openTarget expands the finding that a link leads into, which older browsers do not do.
+  function openTarget(link) {
+    link.addEventListener("click", () => document.querySelector(link.hash).closest("details")?.setAttribute("open", ""));
+  }
+
   document.documentElement.classList.add("js");
+  queryAll(".first a").forEach(openTarget);
   queryAll(".map").forEach(initMap);
   queryAll(".findings").forEach(initFilter);
   queryAll(".copy").forEach(initCopyButton);
-  queryAll("h1, .lead, .title > *, .state b, .steps li, .steps p, .blocks > p, .problem-body > p, .problem-body li").forEach(formatCodeSpans);
+  queryAll("h1, .lead, .title > *, .state b, .steps li, .steps p, .blocks > p, .blocks > p > .red, .problem-body > p, .problem-body li").forEach(formatCodeSpans);
   queryAll("code").forEach(keepWordsWhole);
   queryAll(".age").forEach(showAge);
   addEventListener("beforeprint", () => queryAll("details:not(.rule, .full)").forEach(details => { details.open = true; }));
