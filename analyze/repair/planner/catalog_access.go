@@ -162,7 +162,7 @@ var accessActions = []definition{
 	},
 	// Recapture has the operator export or copy some input again.
 	{
-		kind: actions.Recapture, phase: phaseInvestigate,
+		kind: actions.Recapture, phase: phaseInvestigate, summary: "capture or copy the input again",
 		isPassive: true, planned: independently, onlyPreserves: true,
 	},
 	// Inspect has the operator look something up, without changing anything.
