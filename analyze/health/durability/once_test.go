@@ -26,7 +26,9 @@ func checkCaches(t *testing.T, capture *evidence.Capture, model *durability.Mode
 	composition := func(s *snapshots.Segment) string {
 		var kinds []string
 		for _, member := range model.Members(s) {
-			member.Node = 0
+			if member.ServesAllCopies() {
+				member.Node = 0
+			}
 			kinds = append(kinds, fmt.Sprint(member))
 		}
 		slices.Sort(kinds)
@@ -84,6 +86,7 @@ func TestOncePerComposition_Decisions(t *testing.T) {
 		"member in another state":      {given.Storage(cluster.StorageProvisioning, 4), false},
 		"member in another zone":       {given.Location("eu.other", 4), false},
 		"member without its role":      {given.LacksRole(cluster.RoleLogServer, 4), false},
+		"another unknown member":       {given.Nodesets([]int{1, 2, 8}, []int{1, 2, 9}), false},
 		"member that is listed twice":  {given.Nodesets([]int{1, 2, 3}, []int{1, 2, 2}), false},
 		"256 more members of one kind": {given.Nodesets(unknown[:1], unknown), false},
 	} {
