@@ -184,6 +184,8 @@ func (l *logState) tail() *snapshots.Segment {
 	return new(snapshots.Segment)
 }
 
+func (l *logState) part() Part { return Part{LogPart, l.ID, l.partitionID} }
+
 // logState returns the state of a log, or an empty state if the log is not in the metadata.
 func (e *ClusterEvidence) logState(id cluster.LogID) *logState {
 	if state := e.logs.Get(id); state != nil {

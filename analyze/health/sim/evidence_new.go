@@ -81,8 +81,10 @@ func findReporters(live *evidence.LiveState) reporters {
 // must be final.
 func (e *ClusterEvidence) inferLogsAndPartitions() {
 	effective := e.Capture.EffectiveMetadata()
+	states := make([]logState, 0, effective.Logs.Len())
 	for log := range effective.Logs.All() {
-		state := e.newLogState(log)
+		states = append(states, e.newLogState(log))
+		state := &states[len(states)-1]
 		e.logs.Set(log.ID, state)
 		if e.showsSequencerInBackoff(state, e.mayHoldUnreportedRecords) {
 			e.sequencerInBackoff[log.ID] = true
@@ -145,8 +147,8 @@ func findVoters(capture *evidence.Capture, nodes *snapshots.NodesConfiguration) 
 	return voters
 }
 
-func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
-	state := &logState{
+func (e *ClusterEvidence) newLogState(log *snapshots.Log) logState {
+	state := logState{
 		Log:         log,
 		partitionID: cluster.PartitionID(log.ID),
 		sealedOn:    e.Capture.Live.NodesWithSealedTail(log),

@@ -56,6 +56,7 @@ type component struct {
 	probe            *probe         // that of the scenario
 	withoutEndpoints []component    // cached result of withoutEachBrokenEndpoint
 	logRedundancy    *logRedundancy // created on first use
+	classResults     *classResults  // created on first use
 }
 
 // capabilities summarizes what a component as a whole can do. A query can read these fields without

@@ -190,7 +190,12 @@ func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	if s.evidence.IsCreatingLogs() {
 		return s.decide(ruleLogNotCreated, Unknown)
 	}
-	log := s.evidence.logState(id)
+	log, known := s.evidence.logState(id), s.classResults()
+	class, ok := classOf(log, known.classifier)
+	return known.writable.Get(class, ok, func() Tristate { return s.inferWritable(log) })
+}
+
+func (s *Scenario) inferWritable(log *logState) Tristate {
 	// Counting spare log servers decides most logs, but makes no decisions that could be traced.
 	// It first has to index all nodes, which pays only if there are more logs than nodes.
 	if !s.isTraced() && s.evidence.logCount > len(s.running) && s.toleratedFailures(log) >= 0 {
@@ -262,10 +267,14 @@ func (s *Scenario) isPlacementIndependent(c *component, partition *snapshots.Par
 // HasWriteQuorum reports whether, in some component, the writable members of placement's nodeset
 // satisfy its replication property. It returns Unknown if placement is nil or incomplete.
 func (s *Scenario) HasWriteQuorum(placement *snapshots.Placement) Tristate {
-	if s.countsWriteQuorum(placement) {
-		return Yes
-	}
-	return s.checkQuorum(placement, s.hasWriteQuorumIn)
+	known := s.classResults()
+	composition, ok := compositionOf(placement, known.classifier)
+	return known.hasWriteQuorum.Get(composition, ok, func() Tristate {
+		if s.countsWriteQuorum(placement) {
+			return Yes
+		}
+		return s.checkQuorum(placement, s.hasWriteQuorumIn)
+	})
 }
 
 // HasFMajority reports whether, in some component, the responsive members of placement's nodeset
