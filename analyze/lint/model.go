@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -17,6 +18,8 @@ type Model interface {
 	CountLost(*snapshots.Segment) int
 	// UntrimmableLogs returns the logs that are known to lack the quorum for a trim.
 	UntrimmableLogs() []cluster.LogID
+	// References returns the searcher that all rules share.
+	References() *noderefs.Searcher
 }
 
 // A RequestLog is a Model that knows which requests of the capture failed.

@@ -143,9 +143,9 @@ func reportSingleCopy(
 		finding.Pos = pass.Snapshot.Logs.DefaultProvider.Pos
 		finding.Observed = "the default for new segments; " + finding.Observed
 	} else if first := slices.Concat(open, segments)[0]; first.Metadata().Placement != nil {
-		finding.Pos = first.Log.ReplicationPos(first.ChainIndex)
+		finding.Pos = first.Log.ReplicationPos(int(first.ChainIndex))
 	} else {
-		finding.Pos = first.Log.SegmentPos(first.ChainIndex)
+		finding.Pos = first.Log.SegmentPos(int(first.ChainIndex))
 	}
 	if logs := open.Logs(); len(logs) > 0 && !byDefault { // otherwise the new default moves the logs
 		finding.Actions = slices.Concat(finding.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))

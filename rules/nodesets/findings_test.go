@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
@@ -32,7 +33,7 @@ func checkChanged(t *testing.T, rule *lint.Rule, name string, change func(*snaps
 		t.Fatal(err)
 	}
 	change(capture.Snapshot)
-	output := rule.Check(capture.Snapshot, documentModel{capture.Nodes}, lint.Request{})
+	output := rule.Check(capture.Snapshot, documentModel{capture.Nodes, noderefs.NewSearcher(capture.Snapshot)}, lint.Request{})
 	if output.Crash != "" {
 		t.Fatalf("%s crashed on %s: %s", rule.ID, name, output.Crash)
 	}
@@ -49,7 +50,12 @@ func onlyFinding(t *testing.T, output *lint.Output) lint.Finding {
 }
 
 // A documentModel is a lint.Model that knows only the nodes configuration.
-type documentModel struct{ nodes *snapshots.NodesConfiguration }
+type documentModel struct {
+	nodes      *snapshots.NodesConfiguration
+	references *noderefs.Searcher
+}
+
+func (m documentModel) References() *noderefs.Searcher { return m.references }
 
 func (m documentModel) CountLost(segment *snapshots.Segment) int {
 	return len(lists.Filter(m.nodes.Members(segment.Nodeset()), cluster.Member.IsLost))

@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/repair/remedies"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
@@ -269,7 +268,7 @@ var metadataIsIntact = &precondition{
 // members of malformed segments.
 func (m *model) lostMembers() []cluster.NodeID {
 	nodes := m.nodes()
-	index := noderefs.FindIncludingMalformed(m.capture().Snapshot, func(id cluster.NodeID) bool {
+	index := m.status.References().FindIncludingMalformed(func(id cluster.NodeID) bool {
 		return nodes != nil && nodes.Member(id).IsLost()
 	})
 	return remedies.RecordHolders(index)

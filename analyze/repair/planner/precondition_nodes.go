@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/repair/remedies"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
@@ -97,7 +96,7 @@ func (m *model) isDown(id cluster.NodeID) bool {
 // nodesAreUnused requires that no segment and no partition needs Args.Nodes.
 var nodesAreUnused = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
-		index := noderefs.ForNodes(model.capture().Snapshot, args.Nodes...)
+		index := model.status.References().ForNodes(args.Nodes...)
 		return yesIf(index.IsComplete() &&
 			!slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return index.Lookup(id).IsNeeded() }))
 	},

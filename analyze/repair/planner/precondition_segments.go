@@ -345,11 +345,18 @@ func (m *model) hasTakenID(id cluster.NodeID) bool { return m.nodes().Member(id)
 // segmentsOn returns the segments with one of ids in their nodesets, of the logs that no step has
 // trimmed.
 func (m *model) segmentsOn(ids []cluster.NodeID) (segments noderefs.Segments) {
-	index := noderefs.ForNodes(m.capture().Snapshot, ids...)
+	index := m.status.References().ForNodes(ids...)
 	for _, id := range ids {
 		segments = append(segments, index.Lookup(id).Nodesets...)
 	}
 	return slices.DeleteFunc(segments, func(s noderefs.Segment) bool { return m.trimmed.includes(s.Log.ID) })
+}
+
+// logsOn returns the logs of segmentsOn(ids), in ascending order, without collecting their segments.
+func (m *model) logsOn(ids []cluster.NodeID) []cluster.LogID {
+	index := m.status.References().ForNodes(ids...)
+	logs := lists.Map(ids, func(id cluster.NodeID) []cluster.LogID { return index.Lookup(id).Nodesets.Logs() })
+	return slices.DeleteFunc(lists.SortedUnion(logs...), func(id cluster.LogID) bool { return m.trimmed.includes(id) })
 }
 
 // localSegmentsAreTrimmed requires that no log has a segment that only one node can read. Measured
@@ -374,7 +381,7 @@ var localSegmentsAreTrimmed = &precondition{
 }
 
 func (m *model) localSegments() noderefs.Segments {
-	return noderefs.ForNodes(m.capture().Snapshot).LocalSegments
+	return m.status.References().ForNodes().LocalSegments
 }
 
 // logsAreTrimmed requires that a step has trimmed Args.Logs.

@@ -595,7 +595,7 @@ func (r *run) complete(action queuedAction, depth int) {
 	step := r.done[last]
 	emptied := lists.Without(r.model.mayStartEmpty, step.before.mayStartEmpty)
 	if r.model.mayHoldRecords(emptied...) {
-		logs := r.model.segmentsOn(emptied).Logs()
+		logs := r.model.logsOn(emptied)
 		r.enqueue(retire.TrimAction(r.model.capture().Snapshot, logs...), action.goals, last)
 	}
 	if action.Kind == actions.RaiseReplication && step.before.raisesPartitionsLater(action.Args.Replication) {

@@ -167,7 +167,7 @@ func membersAmong(status *health.Status, ids ...cluster.NodeID) []cluster.NodeID
 	if len(ids) == 0 {
 		return nil
 	}
-	return RecordHolders(noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...))
+	return RecordHolders(status.References().ForNodes(ids...))
 }
 
 // RecordHolders returns, in ascending order, those of the nodes in index that are members of an

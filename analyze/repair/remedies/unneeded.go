@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/durability"
 	"restate-lint/analyze/health/sim"
-	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
@@ -22,7 +21,7 @@ func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 	if len(status.Unresponsive) == 0 || status.Service == health.Outage || !hasReplicaSets {
 		return nil
 	}
-	references := noderefs.ForNodes(facts.Capture.Snapshot, status.Unresponsive...)
+	references := status.References().ForNodes(status.Unresponsive...)
 	return lists.Filter(status.Unresponsive, func(id cluster.NodeID) bool {
 		node := facts.Node(id)
 		if node == nil || node.IsMetadataMember() || !references.IsComplete() {

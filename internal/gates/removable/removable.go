@@ -116,7 +116,7 @@ func NewRemovalReport(
 // These are the nodes that have an entry in the nodes configuration, including removed nodes, and
 // the nodes that have no entry but are still in use (see noderefs.NodeRefs.IsInUse).
 func configuredOrNeededNodes(capture *evidence.Capture) []cluster.NodeID {
-	unknown := noderefs.Find(capture.Snapshot, func(id cluster.NodeID) bool {
+	unknown := noderefs.NewSearcher(capture.Snapshot).Find(func(id cluster.NodeID) bool {
 		return capture.Nodes.Get(id) == nil && capture.Nodes.Class(id).IsAbsent()
 	})
 	isInUse := func(id cluster.NodeID) bool { return unknown.Lookup(id).IsInUse() }
@@ -133,7 +133,7 @@ func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []clu
 		checked:    checked,
 		status:     checked.Health,
 		undecided:  analyze.UndecidedParts{},
-		references: noderefs.ForNodes(capture.Snapshot, ids...),
+		references: checked.Health.References().ForNodes(ids...),
 	}
 	checker.scenarios = checker.status.Evidence().Scenarios()
 	checker.addresses = checker.status.Evidence().MetadataAddresses()

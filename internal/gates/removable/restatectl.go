@@ -92,7 +92,7 @@ func isRefusedAsMember(node *snapshots.Node) bool {
 func (r *removalChecker) logletRefusals(refs *noderefs.NodeRefs) (messages []string) {
 	all := slices.Concat(refs.Nodesets, r.references.LocalSegments)
 	slices.SortFunc(all, func(a, b noderefs.Segment) int {
-		return cmp.Or(cmp.Compare(a.Log.ID, b.Log.ID), a.ChainIndex-b.ChainIndex)
+		return cmp.Or(cmp.Compare(a.Log.ID, b.Log.ID), cmp.Compare(a.ChainIndex, b.ChainIndex))
 	})
 	for _, first := range slices.CompactFunc(all, func(a, b noderefs.Segment) bool { return a.Log.ID == b.Log.ID }) {
 		if first.Metadata().Kind == snapshots.Replicated {

@@ -98,7 +98,7 @@ func hasRecords(status *health.Status, ids []cluster.NodeID, done []actions.Step
 
 // unusedDisks returns the nodeset members that are down, absent or out of service.
 func unusedDisks(status *health.Status) []cluster.NodeID {
-	index := noderefs.Find(status.Evidence().Capture.Snapshot, func(id cluster.NodeID) bool {
+	index := status.References().Find(func(id cluster.NodeID) bool {
 		member := latestNodes(status).Member(id)
 		isUnused := member.Class.IsAbsent() || member.State.IsOutOfService() || status.IsUnresponsive(id)
 		return isUnused && !member.WasNeverLogServer()

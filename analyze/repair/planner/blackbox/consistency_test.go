@@ -124,7 +124,7 @@ func findUnknownReference(t rapid.TB, s *evidence.Capture, step *actions.Step) s
 		}
 		keepsOldDisks := []actions.Kind{actions.PreserveCluster, actions.ReadGuide, actions.CaptureNodesets}
 		concernsOldDisks := step.Branch != "" || slices.Contains(keepsOldDisks, step.Action)
-		index := noderefs.FindIncludingMalformed(s.Snapshot, func(other cluster.NodeID) bool { return other == id })
+		index := noderefs.NewSearcher(s.Snapshot).FindIncludingMalformed(func(other cluster.NodeID) bool { return other == id })
 		if !concernsOldDisks || len(index.Lookup(id).Nodesets) == 0 {
 			return id.String()
 		}
