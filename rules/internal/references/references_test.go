@@ -28,12 +28,21 @@ func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
 	}
 }
 
+// A searchingModel is a lint.Model that can only search for references.
+type searchingModel struct {
+	lint.Model
+	searcher *noderefs.Searcher
+}
+
+func (m searchingModel) References() *noderefs.Searcher { return m.searcher }
+
 // An undecodable segment may reference any node.
 func TestWhere_LeavesRuleUndecidedOnUndecodableSegment(t *testing.T) {
 	rule := &lint.Rule{Run: func(pass *lint.Pass) { references.Where(pass, func(cluster.Member) bool { return true }) }}
 	for name, isUndecided := range map[string]bool{"exports/healthy-3node-1.7.12": false, "params-not-json": true} {
 		t.Run(name, func(t *testing.T) {
-			output := rule.Check(testcapture.Open(t, name).Snapshot, nil, lint.Request{})
+			snapshot := testcapture.Open(t, name).Snapshot
+			output := rule.Check(snapshot, searchingModel{searcher: noderefs.NewSearcher(snapshot)}, lint.Request{})
 			if output.Crash != "" {
 				t.Fatalf("the rule crashed: %s", output.Crash)
 			}
