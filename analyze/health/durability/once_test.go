@@ -76,19 +76,27 @@ func TestOncePerComposition_Decisions(t *testing.T) {
 	for id := range 257 {
 		unknown = append(unknown, 10+id)
 	}
+	moveOnlyInStore := func(c *evidence.Capture) {
+		stored := *c.Nodes.Get(4)
+		stored.Location.Zone = "other"
+		c.Cached.Nodes, c.Nodes = c.Nodes, c.Nodes.WithNodes(&stored)
+		c.Cached.Nodes.Document = new(*c.Nodes.Document)
+		c.Cached.Nodes.Document.Version++
+	}
 	twoNodesets := given.Nodesets([]int{1, 2, 3}, []int{4, 2, 1})
 	for name, row := range map[string]struct {
 		fact     given.Fact
 		isReused bool
 	}{
-		"other ids in another order":   {nil, true},
-		"removed member":               {given.Removed(4), false},
-		"member in another state":      {given.Storage(cluster.StorageProvisioning, 4), false},
-		"member in another zone":       {given.Location("eu.other", 4), false},
-		"member without its role":      {given.LacksRole(cluster.RoleLogServer, 4), false},
-		"another unknown member":       {given.Nodesets([]int{1, 2, 8}, []int{1, 2, 9}), false},
-		"member that is listed twice":  {given.Nodesets([]int{1, 2, 3}, []int{1, 2, 2}), false},
-		"256 more members of one kind": {given.Nodesets(unknown[:1], unknown), false},
+		"other ids in another order":                          {nil, true},
+		"removed member":                                      {given.Removed(4), false},
+		"member in another state":                             {given.Storage(cluster.StorageProvisioning, 4), false},
+		"member in another zone":                              {given.Location("eu.other", 4), false},
+		"member without its role":                             {given.LacksRole(cluster.RoleLogServer, 4), false},
+		"another unknown member":                              {given.Nodesets([]int{1, 2, 8}, []int{1, 2, 9}), false},
+		"member that has moved since the metadata was stored": {given.Capture(moveOnlyInStore), false},
+		"member that is listed twice":                         {given.Nodesets([]int{1, 2, 3}, []int{1, 2, 2}), false},
+		"256 more members of one kind":                        {given.Nodesets(unknown[:1], unknown), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			capture := given.Cluster(t, given.Location("eu.a", 1, 2, 3, 4), twoNodesets, row.fact)
