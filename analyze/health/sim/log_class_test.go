@@ -317,24 +317,33 @@ func (o omission) confusesLogs(s *Scenario, results map[failure]failureResult) b
 	return false
 }
 
-// Members without their role make the next nodeset of many logs doubtful. Simulated one by one, 65,535
-// such logs would spend the budget.
+// In these clusters, a single failure may stop many logs. The search must stay within its budget for the
+// largest number of logs that Restate allows.
 func TestLossWithout_WorkHardlyGrowsWithLogs(t *testing.T) {
-	workFor := func(logs int) int {
-		c := testcluster.Cluster{Nodes: 99, Zones: 3, BalancedNodesets: true, NodesWithoutRole: 3, NodesetSize: 9, Logs: logs, Segments: 1}
-		capture, err := load.ReadFS("roles", c.FS(), given.NodesFile, given.LogsFile)
-		if err != nil {
-			t.Fatal(err)
-		}
-		e := NewEvidence(capture)
-		simulator, budget := NewSimulator(e.Scenarios()), new(Budget)
-		for _, id := range nodeIDs(e) {
-			simulator.LossWithout(budget, id)
-		}
-		return budget.work
+	for name, c := range map[string]testcluster.Cluster{
+		"members without their role":   {Nodes: 99, Zones: 3, BalancedNodesets: true, NodesWithoutRole: 3, NodesetSize: 9},
+		"many nodes, no spare members": {Nodes: 600, NodesetSize: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const logs, mostLogs = 1000, 1 << 16
+			if perLog := (workOfSingleFailures(t, c, 2*logs) - workOfSingleFailures(t, c, logs)) / logs; perLog*mostLogs > maxWork/2 {
+				t.Errorf("each log adds %d units of work, so %d logs would take more than half the budget", perLog, mostLogs)
+			}
+		})
 	}
-	const logs, mostLogs = 1000, 1 << 16
-	if perLog := (workFor(2*logs) - workFor(logs)) / logs; perLog*mostLogs > maxWork/2 {
-		t.Errorf("each log adds %d units of work, so %d logs would take more than half the budget", perLog, mostLogs)
+}
+
+func workOfSingleFailures(t *testing.T, c testcluster.Cluster, logs int) int {
+	t.Helper()
+	c.Logs, c.Segments = logs, 1
+	capture, err := load.ReadFS("test", c.FS(), given.NodesFile, given.LogsFile)
+	if err != nil {
+		t.Fatal(err)
 	}
+	e := NewEvidence(capture)
+	simulator, budget := NewSimulator(e.Scenarios()), new(Budget)
+	for _, id := range nodeIDs(e) {
+		simulator.LossWithout(budget, id)
+	}
+	return budget.work
 }
