@@ -295,7 +295,8 @@ func (s *Scanner) ReadValue() (raw []byte, offset int64, err error) {
 
 // readShortObject consumes and returns the next value if it is a short, valid object that ends at
 // the first closing brace, as most table rows do. That saves the pass in which ReadValue looks for the
-// end. For any other value, it returns nil. CompactOffset counts the white space in the object.
+// end. For any other value, it returns nil. Unlike after ReadValue, CompactOffset then includes the
+// white space in the object.
 func (s *Scanner) readShortObject() []byte {
 	raw := s.buf[s.pos:min(s.end, s.pos+2*maxDepth)] // too short to exceed maxDepth
 	raw = raw[:bytes.IndexByte(raw, '}')+1]
