@@ -55,6 +55,9 @@ const topFaults = `(() => {
 
 func TestPages_OfAllCommands(t *testing.T) {
 	forEachPage(t, func(t *testing.T, tab context.Context, passes bool) {
+		if passes && strings.Contains(t.Name(), "/4_partitions/") && !strings.Contains(t.Name(), "timeline") {
+			t.Error("the run passes during an outage, so its headings are not checked")
+		}
 		if faults := do(t, tab, chromedp.Evaluate[[]string](topFaults)); !passes && len(faults) > 0 {
 			t.Errorf("the run does not pass, and its page has %s", strings.Join(faults, ", and "))
 		}
@@ -72,7 +75,7 @@ func TestFirstTask_LeadsToProhibitionsChecksAndStep(t *testing.T) {
 
 func TestMap_AgreesWithStepThatRestartsNode(t *testing.T) {
 	tab := open(t, pageOf(t, rolesDropped))
-	assertText(t, tab, ".stop-warning", "except in step 1", "")
+	assertText(t, tab, ".map", `(?s)Do not stop N1, except in step 1: .*Do not stop N3 or N4: `, "")
 	assertText(t, tab, `[data-node="N2"] .stop`, "only in step 1", "")
 	assertText(t, tab, `[data-node="N3"] .stop`, "do not stop", "step")
 	for node, except := range map[string]string{"N2": ", except in step 1", "N3": ""} {
@@ -80,6 +83,9 @@ func TestMap_AgreesWithStepThatRestartsNode(t *testing.T) {
 		assertText(t, tab, ".summary", "Do not stop "+node+except+": ", "")
 		do(t, tab, chromedp.Click(chromedp.CSS(".clear")))
 	}
+	do(t, tab, chromedp.Click(chromedp.CSS(`[data-node="N1"] button`)))
+	do(t, tab, chromedp.Click(chromedp.CSS(`[data-node="N3"] button`)))
+	assertText(t, tab, ".summary", "Do not stop N1, except in step 1: .*Do not stop N3: ", "")
 }
 
 func TestMap_ShowsWhatUnusableMembersHold(t *testing.T) {

@@ -269,7 +269,8 @@ var finishActions = []definition{
 	// Args.Partitions. With RiskRestart, the plan restarts none of Args.Nodes, or no node at all.
 	{
 		kind: actions.NoKnownRepair, phase: phaseUnrepaired, isPassive: true,
-		do: "No running replica has the missing records of {partition}.",
+		do:      "No running replica has the missing records of {partition}.",
+		summary: "keep all disks and snapshots, and ask Restate's developers: no tested repair is known",
 
 		vary:             varyNoKnownRepair,
 		effect:           leavesOutcomeOpen,

@@ -23,6 +23,8 @@ type aim struct {
 	phases []phase
 	// standsApart is true if the steps never share a title with steps of another aim.
 	standsApart bool
+	// isVague is true if the title alone does not tell the operator what to do.
+	isVague bool
 }
 
 // aims is the table of the titles under which a report prints steps. Every action belongs to one
@@ -30,8 +32,8 @@ type aim struct {
 // belong to different entries, the entry that comes first in the table wins. An entry for an end
 // result is therefore listed before the entries for steps that only help to reach it.
 var aims = []aim{
-	{title: "Check the result", standsApart: true, kinds: []actions.Kind{actions.CheckAgain}},
-	{title: "Leave the rest for the next report", standsApart: true, phases: []phase{phaseRecapture}},
+	{title: "Check the result", isVague: true, standsApart: true, kinds: []actions.Kind{actions.CheckAgain}},
+	{title: "Leave the rest for the next report", isVague: true, standsApart: true, phases: []phase{phaseRecapture}},
 	{title: "Choose the recovery", standsApart: true, kinds: []actions.Kind{actions.ReadGuide}},
 	{title: "No repair is known", standsApart: true, phases: []phase{phaseUnrepaired}},
 	{title: "If the trim keeps failing, use a stand-in for {}", standsApart: true, kinds: []actions.Kind{
@@ -51,7 +53,7 @@ var aims = []aim{
 	}},
 	{title: "Renew the certificate", standsApart: true, kinds: []actions.Kind{actions.RenewCertificate}},
 
-	{title: "Prevent further damage",
+	{title: "Prevent further damage", isVague: true,
 		kinds: []actions.Kind{actions.PreserveCluster, actions.CompareDataDirs, actions.StopForeignNodes}},
 	{title: "Separate {} from the other cluster", standsApart: true, kinds: []actions.Kind{actions.SetAsideOtherCluster}},
 	{title: "Repair the metadata store", phases: []phase{phasePreserve}, kinds: []actions.Kind{
@@ -83,7 +85,7 @@ var aims = []aim{
 	{title: "Let Restate choose replicas and leaders", standsApart: true, kinds: []actions.Kind{
 		actions.UnfreezeLeadership, actions.UnfreezePlacement, actions.UnpinLeader,
 	}},
-	{title: "Correct the configuration", phases: []phase{phaseFixConfiguration},
+	{title: "Correct the configuration", isVague: true, phases: []phase{phaseFixConfiguration},
 		kinds: []actions.Kind{actions.RestartWithChange}},
 	{title: "Set up snapshots", kinds: []actions.Kind{actions.ConfigureSnapshots}},
 	{title: "Free disk space", kinds: []actions.Kind{actions.CompactStorage}},
@@ -92,13 +94,13 @@ var aims = []aim{
 		actions.ProbeNodes, actions.KillHungProcess, actions.DiagnoseDeadVerdict, actions.DiagnoseHangingNode,
 		actions.DiagnoseFlakyNode, actions.DiagnoseCrashLoop, actions.LocateRecords, actions.IdentifyServer,
 	}},
-	{title: "Find out more", phases: []phase{phaseInvestigate}, kinds: []actions.Kind{
+	{title: "Find out more", isVague: true, phases: []phase{phaseInvestigate}, kinds: []actions.Kind{
 		actions.ProbeOtherServers, actions.CompareLogMetadata, actions.VerifyPartitionsActive, actions.AwaitNewLeaders,
 	}},
 	{title: "Keep requests from hanging", phases: []phase{phaseMitigate}},
 	{title: "Replace a node that cannot come back",
 		kinds: []actions.Kind{actions.ReplaceLostNode, actions.ReplaceRestoredNode}},
-	{title: "If a node does not start", kinds: []actions.Kind{actions.CopyDataDirs, actions.AddMetadataAddresses}},
+	{title: "If a node does not start", isVague: true, kinds: []actions.Kind{actions.CopyDataDirs, actions.AddMetadataAddresses}},
 }
 
 // aimOf returns the index in aims of the aim of step.
@@ -151,9 +153,14 @@ func goalTitle(steps []actions.Step) string {
 // to a step if the reader may have another plan, in which the steps are numbered differently.
 func TitleOf(step actions.Step) string { return goalTitle([]actions.Step{step}) }
 
-// SummaryOf is like TitleOf, but prefers the summary in the catalog, which is more specific.
+// SummaryOf is like TitleOf, but prefers the summary in the catalog, which is more specific. Instead of
+// a vague title, it returns the first sentence of the instruction.
 func SummaryOf(step actions.Step) string {
-	return cmp.Or(wording.Capitalize(step.Args.Expand(definitionOf(step.Action).summary).String()), TitleOf(step))
+	title := TitleOf(step)
+	if aims[aimOf(step)].isVague {
+		title, _, _ = strings.Cut(step.Do.String()+" ", ". ")
+	}
+	return cmp.Or(wording.Capitalize(step.Args.Expand(definitionOf(step.Action).summary).String()), title)
 }
 
 // NodesOf returns the nodes that step acts on, or brings back.

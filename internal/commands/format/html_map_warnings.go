@@ -40,7 +40,7 @@ var obstacleClauses = map[health.Obstacle]string{
 }
 
 // newStopWarning returns the warning against stopping nodes, or nil if the answer is yes. steps
-// names the steps of the plan that stop some of the nodes anyway, such as "step 1". It may be empty.
+// names the steps of the plan that stop each of the nodes anyway, such as "step 1". It may be empty.
 func newStopWarning(stop diagnosis.StopAnswer, nodes, steps string) *stopWarning {
 	if stop == diagnosis.NotSimulated {
 		const reason = " before whatif allows it: the cluster is too large to simulate every failure."
@@ -63,23 +63,28 @@ func newStopWarning(stop diagnosis.StopAnswer, nodes, steps string) *stopWarning
 	return &stopWarning{"stop: unknown", "Stopping " + nodes + " may not be safe" + reason, colour}
 }
 
-// nameStepsThatStop returns the steps that stop or restart any of the nodes, such as "step 1", or "".
-func (m *htmlMap) nameStepsThatStop(nodes ...cluster.NodeID) string {
+// nameStepsThatStop returns the steps that stop or restart the node, such as "step 1", or "".
+func (m *htmlMap) nameStepsThatStop(node cluster.NodeID) string {
 	return report.NamePlanSteps(lists.Filter(m.steps, func(step actions.Step) bool {
-		return step.Downtime.AnyNode || lists.Overlap(step.Downtime.Nodes, nodes)
+		return step.Downtime.AnyNode || slices.Contains(step.Downtime.Nodes, node)
 	}))
 }
 
-// stopWarnings returns one warning for each group of nodes with the same answer, refusals first.
+// stopWarnings returns one warning for each group of nodes with the same answer, that the same steps
+// stop. Refusals come first.
 func (m *htmlMap) stopWarnings() []stopWarning {
 	var warnings []stopWarning
-	answerFor := func(id cluster.NodeID) diagnosis.StopAnswer { return m.Stops[id] }
-	for _, ids := range lists.GroupBy(slices.Sorted(maps.Keys(m.Stops)), answerFor) {
+	type key struct {
+		answer diagnosis.StopAnswer
+		steps  string
+	}
+	keyOf := func(id cluster.NodeID) key { return key{m.Stops[id], m.nameStepsThatStop(id)} }
+	for _, ids := range lists.GroupBy(slices.Sorted(maps.Keys(m.Stops)), keyOf) {
 		nodes := wording.JoinOr(ids)
 		if len(ids) == len(m.Stops) {
 			nodes = "any node"
 		}
-		if warning := newStopWarning(answerFor(ids[0]), nodes, m.nameStepsThatStop(ids...)); warning != nil {
+		if warning := newStopWarning(m.Stops[ids[0]], nodes, m.nameStepsThatStop(ids[0])); warning != nil {
 			warnings = append(warnings, *warning)
 		}
 	}

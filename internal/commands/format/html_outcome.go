@@ -30,13 +30,17 @@ func takeOutcome(blocks []*page.Block) (heading page.RichText, others []*page.Bl
 	return heading, others
 }
 
-// removeGreen changes the text of d, so that no part of it looks like an all-clear.
-func (d htmlDocument) removeGreen() {
+// isFailing reports whether a judges its input, and the input does not pass.
+func isFailing(a page.Answer) bool { return a.Outcome.State != "" && a.Outcome.State != outcome.Passed }
+
+// removeGreen changes the text of blocks and articles, so that no part of it looks like an all-clear.
+// No other format shares that text, because page.Join copies its spans.
+func removeGreen(blocks []*page.Block, articles ...htmlArticle) {
 	var texts []page.RichText
-	for _, b := range slices.Concat(d.Blocks, d.SkippedBlocks, d.TaskBlocks, d.FullBlocks) {
+	for _, b := range blocks {
 		texts = append(texts, b.Label, b.Body)
 	}
-	for _, article := range d.Clusters {
+	for _, article := range articles {
 		texts = append(texts, article.Headline, article.Lead)
 	}
 	for _, text := range texts {

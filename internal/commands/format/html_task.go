@@ -2,10 +2,10 @@ package format
 
 import (
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/repair/planner"
-	"restate-lint/snapshots/base/wording"
 )
 
 // An htmlTask is the line at the top of a page that names the first thing to do, and links to it.
@@ -20,11 +20,16 @@ type htmlTask struct {
 // the step, because the instruction is not safe without its checks and warnings.
 func planTask(plan page.Plan, anchor string) *htmlTask {
 	step := plan[0].Goals[0].Steps[0]
-	title := planner.SummaryOf(step)
-	if step.Branch != "" {
-		title = step.When.String() + ", " + wording.Uncapitalize(title)
+	text := planner.SummaryOf(step) + "."
+	switch effect := step.Interruption; {
+	case step.Branch != "": // the condition can hold for one node, and not for another that the step starts
+		text = "Find out whether " + strings.TrimPrefix(step.When.String(), "If ") + "."
+	case effect.Quorum || len(effect.Partitions) > 0:
+		text += " This causes downtime."
+	case effect.Uncertain:
+		text += " This may cause downtime."
 	}
-	return &htmlTask{Text: title + ".", Anchor: anchor, IsStep: true}
+	return &htmlTask{Text: text, Anchor: anchor, IsStep: true}
 }
 
 // indexOfTask returns the index of the first block that tells the reader what to do now, or -1.
@@ -33,12 +38,17 @@ func indexOfTask(blocks []*page.Block) int {
 }
 
 // linkFirstTask inserts the line d.First after the opening paragraphs of an answer, which state the
-// verdict and the prohibitions. It does nothing if one of those paragraphs already is the task.
+// verdict and the prohibitions. It does nothing if one of those paragraphs already is the task,
+// unless a list continues it. The line then precedes the task, which stays with its conditions.
 func (d *htmlDocument) linkFirstTask() {
 	task := indexOfTask(d.Blocks)
 	top := slices.IndexFunc(d.Blocks, func(b *page.Block) bool {
 		return !b.IsHeadline && b.Kind != page.ParagraphBlock && b.Kind != page.BlankBlock
 	})
+	isBlank := func(b *page.Block) bool { return b.Kind == page.BlankBlock }
+	if 0 <= task && task < top && d.Blocks[top].Kind == page.ItemBlock && !slices.ContainsFunc(d.Blocks[task:top], isBlank) {
+		top = task
+	}
 	if top < 0 || task < top {
 		return
 	}

@@ -37,7 +37,8 @@ func Printable(result *RemovalReport, brief bool) page.Answer {
 				p.AddLine("To find out, ask again on a new, full capture from ", page.Code.Span("restate-lint capture"), ".")
 			}
 		}
-		if diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Prohibition() != "" {
+		needsRepair := diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Prohibition() != ""
+		if needsRepair {
 			p.AddBlankLine()
 			diagnosis.AddLabelledVerdict(p, "Current state", result.Current)
 		}
@@ -51,6 +52,9 @@ func Printable(result *RemovalReport, brief bool) page.Answer {
 			p.AddBlankLine()
 			header := []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}
 			page.AddTable(p, header, result.Nodes, removalRow, page.ShowAllHint)
+			if needsRepair && p.IsWebPage {
+				p.AddParagraph(report.PlanPointer).Task = report.PlanPointerTask
+			}
 		} else {
 			addRemovalDetails(p, result)
 		}

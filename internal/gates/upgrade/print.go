@@ -440,7 +440,8 @@ func addUpgradeItem(p *page.Page, dir string, word page.Span, item Finding) {
 		addItemEvidence(p, dir, indent, &item)
 	}
 	if len(item.Steps) > 0 {
-		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: indent, Plan: page.NewPlan(item.Steps, nil)})
+		later := p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: indent, Plan: page.NewPlan(item.Steps, nil)})
+		later.IsHypothetical = true // the report's plan comes first, and lacks these steps
 	}
 	if item.Gate != "" && p.ShowAll {
 		p.AddIndented(indent, page.Code.Span(item.Rule), wording.Parenthesize(item.Source))

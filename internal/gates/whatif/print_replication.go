@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
@@ -37,6 +38,10 @@ func addReplication(p *page.Page, r *ReplicationReport) {
 	report.AddMeanwhileParagraph(p, r.Prohibition)
 	report.AddUndecidedParts(p, r.Undecided)
 	report.AddGaps(p, r.Gaps)
+	isTask := func(b *page.Block) bool { return b.Task != "" }
+	if p.IsWebPage && r.Decide() == health.Undecided && !slices.ContainsFunc(p.Blocks, isTask) {
+		p.AddParagraph(diagnosis.LiveStateTask).Task = diagnosis.LiveStateTask
+	}
 }
 
 // addReplicationAnswer adds the overall answer, unless it is an unconditional yes. Any other answer

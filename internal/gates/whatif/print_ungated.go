@@ -3,6 +3,7 @@ package whatif
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
@@ -24,11 +25,13 @@ func addUngatedRestart(p *page.Page, result *WhatIf) {
 	node := nameServers(result.Before, result.AssumedDown...)
 	p.AddBlankLine()
 	if restart.MustWait() {
-		p.AddLine("Do not stop ", node, " yet, not even for the repair.")
-		addBullets(p, describeWaits(result.Before, restart)...)
-		addBullets(p, "Then ask again, on a new capture.")
+		waits := append(describeWaits(result.Before, restart), "Then ask again, on a new capture.")
+		task := wording.Capitalize(strings.TrimPrefix(waits[0], "First "))
+		p.AddLine("Do not stop ", node, " yet, not even for the repair.").Task = task
+		addBullets(p, waits...)
 		return
 	}
+	first := len(p.Blocks)
 	if leaving := restart.LeavingNodes; len(leaving) > 0 {
 		p.AddLine(nameServers(result.Before, leaving...), wording.Plural(len(leaving), " is", " are"),
 			" down, and being removed. If that is only a restart, do not stop ", node,
@@ -55,6 +58,10 @@ func addUngatedRestart(p *page.Page, result *WhatIf) {
 	}
 	addBullets(p, describeRestart(node, restart)...)
 	addBullets(p, "Wait until it is alive. Before you stop another node, ask again on a new capture.")
+	p.Blocks[first].Task = "Ask again in a minute, on a new capture."
+	if restart.IsAllowed() {
+		p.Blocks[first].Task = "Read the conditions of the exception for this restart."
+	}
 }
 
 func addBullets(p *page.Page, sentences ...string) {

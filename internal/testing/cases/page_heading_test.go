@@ -18,7 +18,7 @@ var pageCommands = []string{
 	"whatif --survey", "whatif --survey --require-complete", "whatif --replication 2",
 	"whatif --replication 2 --require-complete", "removable N1", "removable N4 --assume-healthy", "removable --survey",
 	"upgrade --to 1.8", "upgrade --to 1.8 --require-complete", "upgrade --to 1.8 --assume-healthy --uses no-delayed-calls",
-	"upgrade --rollback-to 1.7", "diff HEALTHY", "timeline",
+	"upgrade --to 1.8.2 --uses no-delayed-calls", "upgrade --rollback-to 1.7", "diff HEALTHY", "timeline",
 }
 
 var (
@@ -28,7 +28,10 @@ var (
 	doubtPattern   = regexp.MustCompile(`(?i)class="(red|amber)">[^<]*(not checked|unknown|incomplete)|The check is incomplete`)
 	outcomePattern = regexp.MustCompile(`class="red">(Failed|Not checked)<`)
 
-	firstLinkPattern = regexp.MustCompile(`<p class="first">.*?href="#([^"]*)"`)
+	firstLinkPattern = regexp.MustCompile(`<p class="first">.*?href="#([^"]*)">(.*?)</a>( <span)?`)
+	// firstStepPattern matches the first step of a plan, with its number, if it has one.
+	firstStepPattern = regexp.MustCompile(`(?s)<ol class="steps">(?:<li><p><b>Before.*?</ul></li>)?<li(?: value="(\d+)")?>(.*?)</li>`)
+	vaguePattern     = regexp.MustCompile(`^(Check the result|Leave the rest|No repair is|Find out more|Correct the configuration\.|Prevent further|If the old disk)`)
 )
 
 // checkHeading compares the first heading and the colours of the page that command writes with its exit
@@ -57,8 +60,32 @@ func checkHeading(t *testing.T, command, path string) {
 	if _, green, isGreen := strings.Cut(got.text, `class="green">`); isGreen && got.exit != 0 {
 		t.Errorf("%s exits with %d, but its page has %.30q in green", command, got.exit, green)
 	}
-	if link := firstLinkPattern.FindStringSubmatch(got.text); link != nil && !strings.Contains(got.text, ` id="`+link[1]+`"`) {
-		t.Errorf("the first thing to do on the page of %s links to #%s, which does not exist", command, link[1])
+	checkFirstTask(t, command, got.text)
+}
+
+// checkFirstTask compares the first thing to do on the page of command with the step that it links to.
+func checkFirstTask(t *testing.T, command, page string) {
+	t.Helper()
+	link := firstLinkPattern.FindStringSubmatch(page)
+	if link == nil {
+		return
+	}
+	anchor, line, isStep := link[1], link[2], link[3] != ""
+	skipped, target, exists := strings.Cut(page[strings.Index(page, link[0]):], ` id="`+anchor+`"`)
+	if !exists || vaguePattern.MatchString(line) {
+		t.Errorf("the page of %s begins with %q and a link to #%s, want an instruction and its place", command, line, anchor)
+	}
+	if !isStep {
+		return
+	}
+	if anchor == "first" && strings.Contains(skipped, "stop another node, ask again") || strings.Contains(page, "not even for the repair") {
+		t.Errorf("the page of %s begins with %q, which skips the conditions of the gate", command, line)
+	}
+	step := firstStepPattern.FindStringSubmatch(target)
+	if step == nil || step[1] != "1" && anchor == "first" && strings.Contains(target, `<li value="1">`) {
+		t.Errorf("the page of %s begins with %q, which links to %.200q, want step 1", command, line, step)
+	} else if strings.Contains(step[2], "step causes downtime") && !strings.Contains(line, "downtime") && !strings.HasPrefix(line, "Find out whether") {
+		t.Errorf("the page of %s begins with %q, although step 1 causes downtime", command, line)
 	}
 }
 
@@ -103,17 +130,28 @@ func TestPage_HeadingFollowsExitCodeWithManyPartitions(t *testing.T) {
 // The line summarizes a step, and has none of the instructions that need its checks and warnings.
 func TestPage_BeginsWithFirstThingToDo(t *testing.T) {
 	t.Parallel()
-	const roles = "internal/testing/testdata/absent-members/roles-dropped-after-a-drain/after.tar.gz"
+	const data = "internal/testing/testdata/"
+	const roles = data + "absent-members/roles-dropped-after-a-drain/after.tar.gz"
 	const examples = "snapshots/examples/"
 	linePattern := regexp.MustCompile(`<p class="first"><b>(.*?)</b> <a [^>]*>(.*?)</a>`)
 	for _, test := range []struct{ name, command, paths, want string }{
-		{"members without their role", "check", roles, "First: Give the log-server role back to N1 and N2."},
+		{"members without their role", "check", roles, "First: Give the log-server role back to N1 and N2. This causes downtime."},
+		{"restart that has to wait", "whatif --without N1", roles,
+			"First: Get a full capture that shows the state of all nodes and replicas."},
+		{"blocker with a later step", "upgrade --to 1.8.2 --uses no-delayed-calls", examples + "unsafe-start.tar.gz",
+			"First: Leave the running nodes as they are, and do not let another node start."},
+		{"step with a vague title", "upgrade --to 1.8.2", data + "data-directories/wal-dir-not-copied.tar.gz",
+			"First: Capture the cluster again, and rerun restate-lint upgrade."},
+		{"survey", "removable --survey", examples + "outage.tar.gz",
+			"First: Run <code>restate-lint check --steps</code> on the capture."},
+		{"lost evidence", "whatif --replication 3", data + "lost-evidence/loglet_workers-timed-out.tar.gz",
+			"First: Ask again on a full capture."},
 		{"healthy", "check", examples + "healthy.tar.gz", ""},
 		{"outage that passes", "check --fail-on never", examples + "outage.tar.gz", "First: Bring N2 and N3 back."},
-		{"plan that forks", "check", "internal/testing/testdata/absent-members/two-of-three-removed.tar.gz",
-			"First: If the old disk of N3 or N4 still exists, bring N3 and N4 back."},
-		{"fix of a finding", "check", "internal/testing/testdata/double-faults/invalid-file-of-a-running-node/no-scheme.tar.gz",
-			"First: Correct the configuration."},
+		{"plan that forks", "check", data + "absent-members/two-of-three-removed.tar.gz",
+			"First: Find out whether the old disk of N3 or N4 still exists."},
+		{"fix of a finding", "check", data + "double-faults/invalid-file-of-a-running-node/no-scheme.tar.gz",
+			"First: Use the URL of a bucket, such as s3://bucket/path."},
 		{"missing export", "check", examples + "minimal/nodes_config.json", "First: Export the missing metadata."},
 		{"fleet", "check", examples + "healthy.tar.gz " + examples + "outage.tar.gz",
 			"First, for outage.tar.gz: Bring N2 and N3 back."},
@@ -134,6 +172,7 @@ func TestPage_BeginsWithFirstThingToDo(t *testing.T) {
 			if !isPage {
 				t.Fatalf("%s writes %q, want a page", test.command, top)
 			}
+			checkFirstTask(t, test.command, top)
 			top, _, _ = strings.Cut(top, "</nav>")
 			got := ""
 			if line := linePattern.FindStringSubmatch(top); line != nil {
@@ -143,5 +182,21 @@ func TestPage_BeginsWithFirstThingToDo(t *testing.T) {
 				t.Errorf("the page of %s begins with %q, want %q", test.command, got, test.want)
 			}
 		})
+	}
+}
+
+func TestPage_KeepsBanWithItsConditions(t *testing.T) {
+	t.Parallel()
+	got := run("whatif", "--without=N1", "--format=html", testpath.Captures("absent-members/roles-dropped-after-a-drain/after.tar.gz"))
+	if want := "not even for the repair.</p>\n<p class=\"item\">Get a full capture"; !strings.Contains(got.text, want) {
+		t.Errorf("the page lacks %q", want)
+	}
+}
+
+func TestTerminal_FailingAnswerHasNoGreen(t *testing.T) {
+	t.Parallel()
+	got := run("whatif", "--replication=2", "--color=always", testpath.Module("snapshots/examples/outage.tar.gz"))
+	if got.exit != 1 || strings.Contains(got.text, "\x1b[32m") {
+		t.Errorf("the command exits with %d, want 1 and nothing in green:\n%s", got.exit, got.text)
 	}
 }

@@ -75,12 +75,12 @@
       const toElement = ({ text, colour }, nodes, steps) =>
         Object.assign(document.createElement("b"), { className: colour, textContent: text.replace("{steps}", steps).replace("{nodes}", () => nodes) + " " });
       const ofPair = notSimulated && !own && selectedNodes.length > 1 ? [toElement(notSimulated, joinAnd(selectedNodes) + " together")] : [];
-      return [...new Set(forecasts.map(f => f.stop))].filter(stop => warnings[stop]).map(stop => {
+      return [...new Set(forecasts.map(f => f.stop))].filter(stop => warnings[stop]).flatMap(stop => {
         const ids = forecasts.filter(f => f.stop === stop).flatMap(f => f.nodes);
-        const isOnlyTogether = selectedNodes.every(id => failures.get(id).stop !== stop);
-        const nodes = selectedDomain ? selectedDomain.replace(":", " ") : joinAnd(ids) + (isOnlyTogether ? " together" : "");
-        const steps = selectedDomain || isOnlyTogether ? [] : ids.map(id => stoppedBy[id]).filter(Boolean);
-        return toElement((steps.length ? warningsWithSteps : warnings)[stop], nodes, joinAnd([...new Set(steps)]));
+        if (selectedDomain) return toElement(warnings[stop], selectedDomain.replace(":", " "));
+        if (selectedNodes.every(id => failures.get(id).stop !== stop)) return toElement(warnings[stop], joinAnd(ids) + " together");
+        return [...new Set(ids.map(id => stoppedBy[id]))].map(steps =>
+          toElement((steps ? warningsWithSteps : warnings)[stop], joinAnd(ids.filter(id => stoppedBy[id] === steps)), steps));
       }).concat(ofPair);
     }
 
