@@ -83,6 +83,9 @@ func (e *ClusterEvidence) inferLogsAndPartitions() {
 	effective := e.Capture.EffectiveMetadata()
 	states := make([]logState, 0, effective.Logs.Len())
 	for log := range effective.Logs.All() {
+		if effective.Logs.Get(log.ID) != log {
+			continue // a second entry for the id
+		}
 		states = append(states, e.newLogState(log))
 		state := &states[len(states)-1]
 		e.logs.Set(log.ID, state)
