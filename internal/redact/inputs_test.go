@@ -89,6 +89,13 @@ func TestNew_KeepsReportOnSettingsAndPastedText(t *testing.T) {
 		},
 		"a broken compose file of another program": {"compose.yml": "services:\n  acme:\n    image: [acme\n"},
 		"variables in a list":                      {"compose.yml": service + "    environment: [RESTATE_BIND_PORT=acme]\n"},
+		"a compose file in JSON": {
+			"compose.json": `{"services": {"acme": {"image": "restatedev/restate:1.8.1", "environment": ["RESTATE_BIND_PORT=acme"]}}}`,
+		},
+		"a pod in JSON": {
+			"acme.json": `{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "acme"}, "spec": {"containers": [{"name": "acme",` +
+				`"image": "restatedev/restate:1.8.1", "env": [{"name": "RESTATE_BIND_PORT", "value": "acme"}]}]}}`,
+		},
 		"variables in a file": {
 			"compose.yml": service + "    env_file: acme.env\n",
 			"acme.env":    "RESTATE_BIND_PORT=acme\nACME_TOKEN=acme\n",
