@@ -26,8 +26,8 @@ func seed() uint64 { return flag.Lookup("rapid.seed").Value.(flag.Getter).Get().
 
 func checks() int { return flag.Lookup("rapid.checks").Value.(flag.Getter).Get().(int) }
 
-// scaleChecks lowers rapid's default number of cases unless the sweep is full. It leaves a number
-// that the user has set, and -short lowers the number by itself.
+// scaleChecks lowers rapid's default number of cases unless the sweep is full. It leaves any other
+// number alone, and -short lowers the number by itself. For exactly 100 cases, set SWEEP=full.
 var scaleChecks = sync.OnceFunc(func() {
 	if checks() != 100 || testing.Short() || sweep.IsFull() {
 		return
