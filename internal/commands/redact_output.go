@@ -98,6 +98,9 @@ func (run redactRun) write(archive io.Reader, summary redact.Summary) error {
 	if summary.Stores > 0 {
 		line += "; only the metadata documents of " + wording.Count(summary.Stores, "database") + " are included"
 	}
+	if run.exitCode == exitUnreadable {
+		line = "wrote a copy of the readable part: " + line
+	}
 	run.printError("%s", line)
 	if summary.OmitsHistory {
 		run.printError("the history in a database is left out, so a timeline shows less")

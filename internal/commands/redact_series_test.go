@@ -98,8 +98,12 @@ func checkSameStory(t *testing.T, paths ...string) (shared, summary string) {
 	dir := t.TempDir()
 	shared = filepath.Join(dir, "shared.tar.gz")
 	code, _, summary := runCLI(t, nil, append([]string{"redact", "-o", shared, "--names", dir + "/names"}, paths...)...)
-	if code != 0 {
-		t.Fatalf("redact exits with %d, want 0:\n%s", code, summary)
+	wantCode := 0
+	if strings.Contains(summary, archives.ErrTruncated.Error()) {
+		wantCode = 3
+	}
+	if int(code) != wantCode {
+		t.Fatalf("redact exits with %d, want %d:\n%s", code, wantCode, summary)
 	}
 	var pairs []string
 	for _, line := range slices.Backward(strings.Split(strings.TrimSpace(readFile(t, dir, "names")), "\n")) {

@@ -77,10 +77,12 @@ func truncations(whole []byte) map[string][]byte {
 // truncationFirst matches text that names the truncation after at most a report's header.
 var truncationFirst = regexp.MustCompile(`\A(.*\n){0,3}.*archive (is truncated|has no central directory: it is truncated)`)
 
+var changeOfCluster = regexp.MustCompile(`Run: .*(remove-node|set-storage-state|logs reconfigure|--trim-log)`)
+
 func TestTruncatedArchive_EveryCommandSaysSoFirst(t *testing.T) {
 	healthy := testpath.Module("snapshots/examples/healthy.tar.gz")
 	commands := []string{
-		"check @", "check -", "check @/...", "check @/absent", "describe @", "diff @ @", "timeline @", "timeline -",
+		"check @", "check -", "check @/...", "check @/absent", "describe @", "diff @ @", "timeline ./@", "timeline -",
 		"whatif --without N1 @", "removable N1 @", "upgrade --to 1.8.1 @", "golden check @", "golden accept @",
 		"redact -o - @",
 	}
@@ -116,6 +118,9 @@ func TestTruncatedArchive_EveryCommandSaysSoFirst(t *testing.T) {
 					}
 					if strings.Contains(stdout, " 1. ") && !strings.Contains(stdout, " 1. Get a whole copy of ") {
 						t.Errorf("%v begins with another step:\n%s", arguments, stdout)
+					}
+					if changeOfCluster.MatchString(stdout) {
+						t.Errorf("%v changes the cluster on a part of the evidence:\n%s", arguments, stdout)
 					}
 					if arguments[0] == "timeline" && strings.Count(stderr, "\n") != 1 {
 						t.Errorf("%v prints %q, want one error for one archive", arguments, stderr)
@@ -182,5 +187,51 @@ func TestTruncatedArchive_EveryFormatKeepsFindingsAndProhibitions(t *testing.T) 
 				t.Errorf("the plan is %v, want it to begin with recapture", got.Plan)
 			}
 		})
+	}
+}
+
+func TestTruncatedArchive_RedactedCopyNeverPasses(t *testing.T) {
+	whole := plainTar(t, testpath.Module("snapshots/examples/healthy.tar.gz"))
+	content := truncations(whole)["after-member.tgz"]
+	t.Chdir(t.TempDir())
+	code, _, stderr := runCLI(t, bytes.NewReader(content), "redact", "-o", "copy.tar", "-")
+	if code != 3 || !strings.Contains(stderr, "wrote a copy") {
+		t.Fatalf("redact exits with %d and prints %q, want 3 and that it wrote a copy", code, stderr)
+	}
+	for _, command := range []string{
+		"check", "describe", "diff -", "timeline -", "whatif --without N1", "removable N1", "upgrade --to 1.8.1",
+	} {
+		arguments := append(strings.Fields(command), "copy.tar")
+		if code, stdout, _ := runCLI(t, bytes.NewReader(whole), arguments...); code != 3 || !truncationFirst.MatchString(stdout) {
+			t.Errorf("%v exits with %d, want 3 and the truncation first:\n%.600s", arguments, code, stdout)
+		}
+	}
+}
+
+func TestTruncatedArchive_FailsRedactionOfSeries(t *testing.T) {
+	export := testpath.Module("snapshots/examples/removed-node/before")
+	for _, name := range []string{"b.zip", "b.tar.gz"} {
+		dir, whole := t.TempDir(), packedAs(t, name, export)
+		if err := os.CopyFS(filepath.Join(dir, "a"), os.DirFS(export)); err != nil {
+			t.Fatal(err)
+		} else if err := os.WriteFile(filepath.Join(dir, name), whole[:len(whole)-10], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if code, _, stderr := runCLI(t, nil, "redact", "-o", "-", dir+"/..."); code != 3 {
+			t.Errorf("redact exits with %d beside a truncated %s, want 3: %s", code, name, stderr)
+		}
+	}
+}
+
+func TestTruncatedArchive_DamagedExportIsJudgedAsInWholeArchive(t *testing.T) {
+	whole := plainTar(t, testpath.Module("snapshots/examples/removed-node/before"))
+	name := regexp.MustCompile(`"name": *("[^"]*")`).FindSubmatchIndex(whole)
+	copy(whole[name[2]:name[3]], bytes.Repeat([]byte(" "), name[3]-name[2]))
+	whole[name[2]] = '7'
+	for _, content := range [][]byte{whole, truncations(whole)["after-member.tgz"]} {
+		_, stdout, _ := runCLI(t, bytes.NewReader(content), "check", "-")
+		if !strings.Contains(stdout, "Correct the file") || strings.Contains(stdout, "[metadata-corrupt]") {
+			t.Errorf("check prints\n%s\nwant a mistake in the file, and no finding about the cluster", stdout)
+		}
 	}
 }

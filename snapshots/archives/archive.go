@@ -1,6 +1,7 @@
 package archives
 
 import (
+	"archive/zip"
 	"bytes"
 	"cmp"
 	"errors"
@@ -64,6 +65,8 @@ func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget,
 	}
 	if err != nil && kind.container != noContainer && errors.Is(describeError(err), errEndsEarly) {
 		a.readErrors = slices.Insert(a.readErrors, 0, ReadError{".", ErrTruncated})
+	} else if errors.Is(err, zip.ErrFormat) { // the central directory is at the end
+		a.addReadError(".", truncatedError{describeError(err)})
 	} else if err != nil {
 		a.addReadError(".", describeError(err))
 	}

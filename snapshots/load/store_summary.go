@@ -30,7 +30,9 @@ type unreadInput struct {
 func (u unreadInput) gap() documents.Gap {
 	gap := documents.GapForFile(string(u.Source), "could not be read in the original of this redacted capture").WithHint()
 	gap.Cause, gap.Damaged, gap.MayBeCapture = u.Cause, u.Damaged, u.MayBeCapture
-	gap.IsTruncatedArchive = u.IsTruncatedArchive
+	if u.IsTruncatedArchive {
+		gap.IsTruncatedArchive, gap.Reason = true, "the original archive is truncated: redact a whole copy"
+	}
 	return gap
 }
 

@@ -118,10 +118,10 @@ func planFrom(start *run) (plan *Plan, main *run) {
 	for i, goal := range goals {
 		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
-	for _, gap := range start.model.capture().TruncatedArchives() { // no goal asks for this step
+	if start.model.isTruncated() { // no goal asks for this step
 		separate := start.clone()
-		separate.apply(queuedAction{follows: noStep, Action: actions.Recapture.Described("Get a whole copy of {}, "+
-			"or capture again, and use that instead: this report rests on only a part of the archive.", gap.Source)}, nil)
+		separate.apply(queuedAction{follows: noStep, Action: actions.Recapture.Described("Get a whole copy of the archive, " +
+			"or capture again, and use that instead: this report rests on only a part of it.")}, nil)
 		plan.Steps = append(plan.Steps, plan.recordStage(remedies.Repair, []*run{separate})...)
 	}
 	for stage := remedies.Repair; stage < remedies.Later; stage++ {

@@ -255,13 +255,15 @@ var hasDrainCommands = &precondition{
 
 // metadataIsIntact requires that nodes_config and bifrost_config have no mistake. Every other
 // precondition reads these documents, and an unreadable value could hide the reason why a step is
-// unsafe.
+// unsafe. So could the lost part of a truncated archive.
 var metadataIsIntact = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(!model.capture().HasDamagedTopology())
+		return yesIf(!model.capture().HasDamagedTopology() && !model.isTruncated())
 	},
 	instead: func(*model, message.Args) actions.Action { return actions.Action{Kind: actions.CaptureNodesets} },
 }
+
+func (m *model) isTruncated() bool { return len(m.capture().TruncatedArchives()) > 0 }
 
 // lostMembers returns, in ascending order, the members of untrimmed segments whose copies are gone,
 // or are no longer read by Restate. It also works if the cluster was not assessed, and includes the

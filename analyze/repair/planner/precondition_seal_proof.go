@@ -44,8 +44,8 @@ var proofIsPossible = &precondition{
 }
 
 // varyCaptureNodesets adapts the step CaptureNodesets to the reason why other steps are withheld:
-// missing nodesets, damaged metadata, or several captures in the input. It asks for a full capture
-// only if the input is not already one.
+// missing nodesets, damaged metadata, a truncated archive, or several captures in the input. It asks
+// for a full capture only if the input is not already one.
 func varyCaptureNodesets(entry *definition, model *model, args *message.Args) message.Message {
 	if lists.IsSubset(args.Nodes, model.disksAtStake().owners) { // the safeguards protect these nodes
 		entry.do = "A part of the metadata is missing or not understood, so any log segment may need {nodes}."
@@ -55,6 +55,10 @@ func varyCaptureNodesets(entry *definition, model *model, args *message.Args) me
 		entry.do = "The steps that change the cluster are left out, because a part of the metadata is damaged or " +
 			"not understood."
 		entry.warning = "" // Safeguards already returns the warnings for damaged metadata
+	}
+	if model.isTruncated() {
+		entry.do = "The steps that change the cluster are left out, because the lost part may show that they are unsafe."
+		return message.New("The report on a whole archive has them.")
 	}
 	if model.hasSeveralCaptures() {
 		entry.do = "The steps depend on which capture is current."
