@@ -2,6 +2,7 @@ package linter
 
 import (
 	"cmp"
+	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/golden"
@@ -92,7 +93,7 @@ func (r *GoldenRun) Finish(l *Linter, rerun func(option, path string) string) (r
 	for _, c := range r.Search.FailedCaptures(checkreport.Comparisons(r.entries)) {
 		result.Absent = append(result.Absent, &checkreport.Entry{Comparison: c})
 	}
-	result.Entries = append(r.entries, result.Absent...)
+	result.Entries = slices.Concat(r.entries, result.Absent)
 	compared := checkreport.Comparisons(result.Entries)
 	result.WithholdsNames, result.RedactionsErr = r.Search.Store.CheckRedactions(r.Redactions, compared)
 	for _, c := range compared {
