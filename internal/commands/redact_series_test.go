@@ -105,6 +105,12 @@ func checkSameStory(t *testing.T, paths ...string) (shared, summary string) {
 	if int(code) != wantCode {
 		t.Fatalf("redact exits with %d, want %d:\n%s", code, wantCode, summary)
 	}
+	if strings.Contains(summary, "unreadable, also in the copy") {
+		_, _, errors := runCLI(t, nil, "timeline", shared)
+		if got, want := strings.Contains(errors, archives.ErrTruncated.Error()), wantCode == 3; got != want {
+			t.Errorf("timeline calls an archive in the copy truncated: %t, want %t:\n%s", got, want, errors)
+		}
+	}
 	var pairs []string
 	for _, line := range slices.Backward(strings.Split(strings.TrimSpace(readFile(t, dir, "names")), "\n")) {
 		pseudonym, original, _ := strings.Cut(line, "\t")

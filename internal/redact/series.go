@@ -94,18 +94,24 @@ func (s *Series) AddSettings(settings []load.CaptureRef) (copied []string) {
 var (
 	// failedExport takes the place of a capture that cannot be read.
 	failedExport = []load.File{{Name: "bifrost_config.json"}, {Name: "nodes_config.json"}}
-	// cutOffArchive takes the place of any other input that cannot be read. It is the beginning of a gzip file.
+	// cutOffArchive takes the place of a truncated archive. It is the beginning of a gzip file.
 	cutOffArchive = []byte{0x1f, 0x8b, 8, 0}
 )
+
+// An UnreadableInput is an input that yields no capture. An empty archive takes its place in the copy,
+// or a truncated one if IsTruncated is set.
+type UnreadableInput struct {
+	Name        string // only its date is used
+	IsTruncated bool
+}
 
 // Write writes the copy to w, as a tar archive. It verifies each capture as New does, releases it,
 // and reports the number of finished captures to progress. A capture that repeats the one before it gets
 // the same copy, because a pseudonym never changes. After an error, what was written must not be shared.
 //
-// unreadable has the names of the other inputs that could not be read. Only their dates are used. Like
-// an unreadable capture, each is unreadable in the copy too.
+// unreadable has the other inputs. Like an unreadable capture, each is unreadable in the copy too.
 func (s *Series) Write(
-	w io.Writer, captures []load.CaptureRef, unreadable []string, progress func(done int),
+	w io.Writer, captures []load.CaptureRef, unreadable []UnreadableInput, progress func(done int),
 ) (Summary, error) {
 	summary := Summary{HasSameSteps: true, OmittedFields: s.settings.OmittedFields, Originals: s.names.originals}
 	archive := tar.NewWriter(w)
@@ -116,7 +122,7 @@ func (s *Series) Write(
 	byArgument := func(a, b load.CaptureRef) int { return cmp.Compare(a.Argument, b.Argument) }
 	captures = slices.SortedStableFunc(slices.Values(captures), byArgument)
 	names := lists.Map(captures, func(c load.CaptureRef) string { return c.Name })
-	folders := capturePaths(append(names, unreadable...))
+	folders := capturePaths(append(names, lists.Map(unreadable, func(u UnreadableInput) string { return u.Name })...))
 	isCopied, hasContent := make(map[string]bool), len(s.logs) > 0
 	var repeats load.RepeatDetector
 	var previous load.CaptureRef
@@ -149,8 +155,12 @@ func (s *Series) Write(
 	if !hasContent {
 		return summary, errors.New("no capture can be read; run `restate-lint timeline` on them to see why")
 	}
-	for _, folder := range folders[len(captures):] {
-		if err := addToTar(archive, "", load.File{Name: folder + ".tar.gz", Content: cutOffArchive}); err != nil {
+	for i, folder := range folders[len(captures):] {
+		file := load.File{Name: folder + ".tar.gz"}
+		if unreadable[i].IsTruncated {
+			file.Content = cutOffArchive
+		}
+		if err := addToTar(archive, "", file); err != nil {
 			return summary, err
 		}
 	}
