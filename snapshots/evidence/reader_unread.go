@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -46,9 +47,16 @@ func (r *Reader) accountFor(file *inputFile) {
 		r.addLostOutput(file.Name, "empty: save the output of restatectl again, or delete the file")
 	case hasOutputName, hasOutput && !archives.IsAltered("", content): // an archive is another capture
 		r.addLostOutput(file.Name, cmp.Or(fault, reasonNoTable))
-	case file.Size > 0 && r.isAddedByHand(name) && !reportPattern().Match(head):
+	case file.Size > 0 && r.isAddedByHand(name) && !isReport(head):
 		r.capture.unrelatedFiles = append(r.capture.unrelatedFiles, file.Name)
 	}
+}
+
+// isReport reports whether head is the beginning of a report of restate-lint, which the next run must
+// not mention.
+func isReport(head []byte) bool {
+	lines := append([]byte{'\n'}, head...)
+	return slices.ContainsFunc(reportPatterns, func(pattern func() *regexp.Regexp) bool { return pattern().Match(lines) })
 }
 
 // nameTextFault replaces the reason of gap if that says only that nothing was recognized in file.
@@ -70,10 +78,12 @@ var (
 		`(?:[-_ ]+extra)?(?:[-_ ]?\(?n?\d[-_:\dtz]*\)?)?(?:\.(?:txt|rtf|out))*$`)
 	// reportHeaderPattern matches the line with which a text report of restate-lint names a cluster.
 	reportHeaderPattern = text.LazyRegexp(` · \d+ nodes?\b`)
-	// reportPattern matches a report of restate-lint in any format. The next run must not mention it.
-	reportPattern = text.LazyRegexp(`(?m) · \d+ nodes?\b|^\d+ captures?: |^::(?:error|warning|notice)\b|` +
-		`: (?:error|warning|note): .*\[[a-z-]+\]$|"check_name"|<testsuites|^restate_lint_|` +
-		`\A<!doctype html>(?s:.*)restate-lint|\A(?:#|<!--|\*\*).*(?:restate-lint|golden)`)
+	// reportPatterns match the reports of restate-lint in each format, after a line break. Each begins
+	// with a literal or an anchor, which makes them several times faster than one alternation.
+	reportPatterns = append(lists.Map([]string{
+		`\n(?:\d+ captures?: |::(?:error|warning|notice)\b|restate_lint_)`, `: (?:error|warning|note): .*\[[a-z-]+\](?m:$)`,
+		`"check_name"`, `<testsuites`, `\A\n(?:<!doctype html>(?s:.*)restate-lint|(?:#|<!--|\*\*).*(?:restate-lint|golden))`,
+	}, text.LazyRegexp), reportHeaderPattern)
 	// ownFilePattern matches the names of restate-lint's own settings.
 	ownFilePattern = text.LazyRegexp(`^(?:restate-lint|redactions)\.ya?ml$`)
 )
