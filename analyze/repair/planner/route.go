@@ -99,15 +99,17 @@ func displacedNodes(goals []remedies.Goal) (displaced, leaving map[cluster.NodeI
 	displaced, leaving = make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)
 	for _, goal := range goals {
 		for _, action := range goal.Actions {
-			roles, displaces := action.Args.Roles, definitionOf(action.Kind).displacesNodes()
+			marked := displaced
+			switch roles := action.Args.Roles; {
+			case len(roles) > 0 && !slices.Contains(roles, cluster.RoleAdmin):
+				continue
+			case action.Kind == actions.RecheckRemovable:
+				marked = leaving
+			case !definitionOf(action.Kind).displacesNodes():
+				continue
+			}
 			for _, id := range action.Args.Nodes {
-				switch {
-				case len(roles) > 0 && !slices.Contains(roles, cluster.RoleAdmin):
-				case action.Kind == actions.RecheckRemovable:
-					leaving[id] = true
-				case displaces:
-					displaced[id] = true
-				}
+				marked[id] = true
 			}
 		}
 	}
