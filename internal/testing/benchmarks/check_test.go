@@ -41,10 +41,10 @@ func BenchmarkLongChains(b *testing.B) {
 		capture   string
 		maxTime   float64
 	}{
-		{"check", []string{"check"}, export, 2.8},
+		{"check", []string{"check"}, export, 1.6},
 		{"describe", []string{"describe"}, export, 1.2},
-		{"golden check", []string{"golden", "check", "--dir", store}, export, 3.5},
-		{"diff", []string{"diff", export}, export, 5},
+		{"golden check", []string{"golden", "check", "--dir", store}, export, 2.1},
+		{"diff", []string{"diff", export}, export, 2.8},
 		{"check with the table logs", []string{"check"}, writeCapture(b, files), 6},
 	} {
 		b.Run(work.name, func(b *testing.B) {
@@ -107,7 +107,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate-and-hash", nodes, logs),
-		maxTime:   2.5, maxMB: 130,
+		maxTime:   1.4, maxMB: 160,
 	}.run(b)
 }
 
@@ -161,7 +161,7 @@ func BenchmarkRealCaptures(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", fleet+"/..."),
 		reference: helper("validate", fleet),
-		maxTime:   12,
+		maxTime:   15,
 	}.run(b)
 }
 

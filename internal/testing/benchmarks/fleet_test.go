@@ -94,14 +94,15 @@ func BenchmarkFleet(b *testing.B) {
 			maxMemory: 1.8,
 		}.run(b)
 	})
-	compareAcceptWithCheck := func(b *testing.B, captures string) {
+	compareAcceptWithCheck := func(b *testing.B, captures string, maxTime, maxMemory float64) {
 		comparison{
 			subject:   acceptAll(b, program, captures),
 			reference: command{program, "check", captures},
-			maxTime:   2.3,
-			maxMemory: 1.6,
+			maxTime:   maxTime,
+			maxMemory: maxMemory,
 		}.run(b)
 	}
-	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments)) })
-	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture)) })
+	// A new report stays in memory until all its possible predecessors are known.
+	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments), 4.5, 3.8) })
+	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture), 2.9, 1.6) })
 }

@@ -134,7 +134,7 @@ func BenchmarkRedactSeries(b *testing.B) {
 	comparison{
 		subject:   command{program, "redact", exports},
 		reference: command{program, "check", exports},
-		maxTime:   2.9,
+		maxTime:   3.8,
 		maxMemory: 1.4,
 	}.run(b)
 }

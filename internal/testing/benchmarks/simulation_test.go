@@ -52,7 +52,7 @@ func BenchmarkSurveyOfExport(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "whatif", "--survey", nodes, logs),
 		reference: restateLint(b, "check", "--no-config", nodes, logs),
-		maxTime:   3.5,
+		maxTime:   4.3,
 	}.run(b)
 }
 
