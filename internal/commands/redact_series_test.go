@@ -102,7 +102,7 @@ func checkSameStory(t *testing.T, paths ...string) (shared, summary string) {
 	if strings.Contains(summary, archives.ErrTruncated.Error()) {
 		wantCode = 3
 	}
-	if int(code) != wantCode {
+	if code != wantCode {
 		t.Fatalf("redact exits with %d, want %d:\n%s", code, wantCode, summary)
 	}
 	if strings.Contains(summary, "unreadable, also in the copy") {
