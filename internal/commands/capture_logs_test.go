@@ -24,6 +24,20 @@ func callServerLog(t *testing.T, content []byte) (work, problem string) {
 	return work, problem
 }
 
+func TestCaptureScript_LeavesOutLogWithoutOd(t *testing.T) {
+	t.Parallel()
+	work := t.TempDir()
+	addFile(t, filepath.Join(work, "server.log"), gzipOf([]byte("hidden\n")))
+	const setup = `within() { shift; "$@"; }; od() { return 127; }; work=.`
+	_, problem, _ := callScript(t, setup, "cd '"+work+"' && server_log server.log", "")
+	if _, err := os.Stat(filepath.Join(work, "capture/logs/server.log")); err == nil {
+		t.Error("the file is in the capture")
+	}
+	if want := "install od"; !strings.Contains(problem, want) {
+		t.Errorf("the script reports %q, want %q", problem, want)
+	}
+}
+
 // The script empties lines twice here: where it cuts the file, and after the planted secret.
 func TestCaptureScript_KeepsTheStoryOfEachSavedLog(t *testing.T) {
 	t.Parallel()
