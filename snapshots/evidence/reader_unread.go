@@ -52,8 +52,9 @@ func (r *Reader) accountFor(file *inputFile) {
 	}
 }
 
-// isReport reports whether head is the beginning of a report of restate-lint, which the next run must
-// not mention.
+// isReport reports whether head is the beginning of a report that restate-lint has written. Such a
+// file is skipped without a notice, so that saving a report beside a capture does not change the
+// output of the next run.
 func isReport(head []byte) bool {
 	lines := append([]byte{'\n'}, head...)
 	return slices.ContainsFunc(reportPatterns, func(pattern func() *regexp.Regexp) bool { return pattern().Match(lines) })

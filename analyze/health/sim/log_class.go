@@ -13,7 +13,8 @@ import (
 //
 // A class is derived from the open segment whenever it is needed, and is never stored with the log.
 
-// A logClass holds all that the simulation reads of such a log, apart from the ids of nodes.
+// A logClass is equal for logs that react alike to failures, because their open segments differ only
+// in the ids of interchangeable nodes. It holds everything else that the simulation reads of a log.
 type logClass struct {
 	nodeset           cluster.Composition
 	sequencerKind     uint8
@@ -44,9 +45,10 @@ func (s *Scenario) describeNode(id cluster.NodeID) nodeDescription {
 	return description
 }
 
-// newClassifier returns a classifier for the nodes as they are in s. It returns nil if the capture
-// shows more of the logs than their chains, if a link is broken, or if there are too few logs for
-// classes to pay.
+// newClassifier returns a classifier for the nodes as they are in s. It returns nil if logs must be
+// simulated one by one: if the capture has live state or partition metadata, or if a network link is
+// broken. It also returns nil if there are no more logs than nodes, because grouping then saves no
+// time.
 func (s *Scenario) newClassifier() *cluster.Classifier {
 	e := s.evidence
 	showsPartitions := e.Capture.Live != nil || e.Capture.Progress != nil ||
@@ -99,9 +101,11 @@ type classResults struct {
 // noClasses is never modified, because it has no classifier.
 var noClasses classResults
 
-// classResults returns the results of s so far. They are kept in its component, because each change of
-// a scenario replaces that. A scenario that is traced or has a probe must see each query, and so has
-// no classes.
+// classResults returns the cache of the answers that s has computed for each logClass. The cache is
+// stored with the set of running nodes, so a copy of s in which nodes have changed starts with an
+// empty one. The cache is disabled while s records which rules or nodes its queries use, because a
+// cached answer would record nothing. It is also disabled if a network link is broken, or if s skips
+// proofs.
 func (s *Scenario) classResults() *classResults {
 	if s.decisions != nil || s.probe != nil || s.skipsProofs || s.reachable != nil {
 		return &noClasses

@@ -37,9 +37,10 @@ func indexOfTask(blocks []*page.Block) int {
 	return slices.IndexFunc(blocks, func(b *page.Block) bool { return (b.Task != "" || b.Plan != nil) && !b.IsHypothetical })
 }
 
-// linkFirstTask inserts the line d.First after the opening paragraphs of an answer, which state the
-// verdict and the prohibitions. It does nothing if one of those paragraphs already is the task,
-// unless a list continues it. The line then precedes the task, which stays with its conditions.
+// linkFirstTask sets d.First, the line that names the first thing to do, and places it after the
+// opening paragraphs of the page. If an opening paragraph already says what to do, the page needs no
+// such line. The exception is a paragraph that introduces a list: the line then goes above that
+// paragraph, so that it does not separate the paragraph from its list.
 func (d *htmlDocument) linkFirstTask() {
 	task := indexOfTask(d.Blocks)
 	top := slices.IndexFunc(d.Blocks, func(b *page.Block) bool {

@@ -14,7 +14,8 @@ import (
 const savingStepsTitle = "Before any change, protect the partitions against a crash"
 
 // addPlanOrPointer adds the steps for the current state if ShowAll or IsWebPage is set. Otherwise it
-// adds only those that save the replicas, and says where to find the others.
+// adds only the steps that protect the data of partitions against a crash (see planner.SavingSteps),
+// and says where to find the others.
 func addPlanOrPointer(p *page.Page, steps []actions.Step) {
 	if p.ShowAll || p.IsWebPage {
 		p.AddStepsSection("Remediation for the current state", steps)
