@@ -28,6 +28,12 @@ func TestLookupReason_IsAsSpecificAsTheMessage(t *testing.T) {
 		"status code: 403 Forbidden: <Error><Code>AccessDenied</Code>": "access to the object store is denied",
 		"proxy responded with 403 Forbidden":                           "a request was denied with 403 Forbidden",
 
+		"Shutdown requested reason=This node has been removed from nodes configuration": "it was removed from the cluster while it ran",
+
+		"failed writing to metadata store: while receiving response with status: 404 Not Found": ReasonNoMetadataServer,
+		"failed writing to metadata store: non-2xx status code: 404 Not Found":                  "",
+		"no snapshot: while receiving response with status: 404 Not Found":                      "",
+
 		"LOCK: Resource temporarily unavailable":     ReasonDirectoryLocked,
 		"lock hold by current process, acquire time": "it tried to open one of its databases twice",
 

@@ -1,6 +1,24 @@
 package serverlog
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
+
+// dropShutdownFailures removes the fatal errors that a process logs after a signal has asked it to
+// stop, if they report a panic or an unknown error. A task may fail merely because others have
+// stopped, as in the panic "failed to spawn scheduler task: ShutdownError" of Restate 1.7.12. That
+// does not explain the exit, and needs no repair. The messages must be sorted, and assigned to their
+// processes.
+func (l *Log) dropShutdownFailures() {
+	var signalled *Process
+	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool {
+		if m.Kind == ShutdownSignal {
+			signalled = m.Process
+		}
+		return m.Kind == FatalError && m.Process == signalled && (m.Reason == reasonPanic || m.IsReasonQuoted)
+	})
+}
 
 // explainExitsByPanics sets IsPanic in the messages that explain an exit by a panic. The messages
 // must be sorted, and assigned to their processes.

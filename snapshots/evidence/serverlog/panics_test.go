@@ -23,15 +23,21 @@ func TestUnresolvedErrors_QuotesThePanicBehindAnExit(t *testing.T) {
 		messages map[int]string // by second
 		want     string
 	}{
-		"one panic":                {map[int]string{1: first, 2: taskFailed}, quoted},
-		"a panic causes another":   {map[int]string{1: first, 3: second, 4: failedWith + "operations must not panic"}, quoted},
-		"a slow exit":              {map[int]string{1: first, 20: taskFailed}, quoted},
-		"another task fails first": {map[int]string{1: first, 2: failedWith + "channel closed", 3: taskFailed}, quoted},
-		"a panic in the shutdown":  {map[int]string{1: first, 2: taskFailed, 3: second}, quoted},
-		"a caught panic before":    {map[int]string{1: second, 30: first, 31: taskFailed}, quoted},
-		"the main thread panics":   {map[int]string{1: first}, quoted},
-		"the process goes on":      {map[int]string{1: first, 30: "something else"}, ""},
-		"a panic after a signal":   {map[int]string{1: "Received signal, starting shutdown.", 2: first}, ""},
+		"one panic":                    {map[int]string{1: first, 2: taskFailed}, quoted},
+		"a panic causes another":       {map[int]string{1: first, 3: second, 4: failedWith + "operations must not panic"}, quoted},
+		"a slow exit":                  {map[int]string{1: first, 20: taskFailed}, quoted},
+		"another task fails first":     {map[int]string{1: first, 2: failedWith + "channel closed", 3: taskFailed}, quoted},
+		"a panic in the shutdown":      {map[int]string{1: first, 2: taskFailed, 3: second}, quoted},
+		"a caught panic before":        {map[int]string{1: second, 30: first, 31: taskFailed}, quoted},
+		"the main thread panics":       {map[int]string{1: first}, quoted},
+		"the process goes on":          {map[int]string{1: first, 30: "something else"}, ""},
+		"a panic after a signal":       {map[int]string{1: "Received signal, starting shutdown.", 2: first}, ""},
+		"a task panics after a signal": {map[int]string{1: "Received signal, starting shutdown.", 2: first, 3: taskFailed}, ""},
+		"a task fails after a signal":  {map[int]string{1: "Received signal, starting shutdown.", 2: failedWith + "channel closed"}, ""},
+		"a known error after a signal": {
+			map[int]string{1: "Received signal, starting shutdown.", 2: failedWith + "Corruption: x"},
+			"Corruption: x | " + string(ReasonCorruptFiles),
+		},
 		"a signal after a panic":   {map[int]string{1: first, 2: "Received signal, starting shutdown."}, ""},
 		"the panic is not logged":  {map[int]string{1: taskFailed}, noPanic},
 		"the panic is long ago":    {map[int]string{1: first, 200: taskFailed}, noPanic},
@@ -79,6 +85,10 @@ func TestQuoteFailure_MasksBacktickedDataInAPanic(t *testing.T) {
 		"called `Option::unwrap()` on a `None` value":          "called Option::unwrap() on a None value",
 		"called `Result::unwrap()` on an `Err` value: `fish`":  "called Result::unwrap() on an Err value: …",
 		"assertion `left == right` failed":                     "assertion left … right failed",
+		"assertion `left == right` failed: no leader":          "assertion left … right failed: no leader",
+		"assertion failed: !initial_addresses.is_empty()":      "assertion failed: !…()",
+		"assertion failed: password = swordfish":               "assertion failed: password …",
+		"the election failed: no leader":                       "no leader",
 	} {
 		if got := payload.quoteFailure(Panicked); got != want {
 			t.Errorf("quoteFailure(%q) = %q, want %q", payload, got, want)

@@ -35,6 +35,7 @@ func (l *Log) findProcesses() {
 	slices.SortStableFunc(l.Processes, func(a, b *Process) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
 	l.lineTimes = nil // no longer needed, because each process has its LastTime
 	l.measureReconfigurations()
+	l.dropShutdownFailures()
 	l.explainExitsByPanics()
 	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
 		// a starting node logs itself as dead

@@ -44,10 +44,14 @@ const maxQuotePart = 100
 // quoteClause returns the first sentence of an error, with everything masked that may be secret,
 // and sanitized for output. It omits the leading "... failed: " wrappers, the fields of the log
 // message, and everything after a double quote that remains after masking. A long sentence loses
-// words in its middle.
+// words in its middle. A failed assertion keeps its prefix, without which the condition would read
+// like a fact.
 func quoteClause(text string) string {
 	clause := quoteTrailerPattern().ReplaceAllString(maskValues(text), "")
-	clause = quoteNoisePattern().ReplaceAllString(maskTokens(clause), "")
+	if clause = maskTokens(clause); !strings.HasPrefix(clause, "assertion ") {
+		clause = quoteWrapperPattern().ReplaceAllString(clause, "")
+	}
+	clause = quoteNoisePattern().ReplaceAllString(clause, "")
 	if len(clause) > 2*maxQuotePart {
 		head := clause[:maxQuotePart]
 		_, tail, _ := strings.Cut(clause[len(clause)-maxQuotePart:], " ")
@@ -145,7 +149,8 @@ var (
 	clauseStartPattern  = text.LazyRegexp(`(?s)^.*(: |\n|[="])`)
 	causedByPattern     = text.LazyRegexp(`Caused by:(\s|\\n)*(0: )?`)
 	quoteTrailerPattern = text.LazyRegexp(`(?s)([.!] |  +[^- ]| [\w.]+=[^=:\s]|"|\n|\\n| restate\.error\.code).*`)
-	quoteNoisePattern   = text.LazyRegexp("^(([^:]|:[^ ])*(failed|error): )+|[^ -~…]|[`$\\\\<>#]")
+	quoteWrapperPattern = text.LazyRegexp(`^(([^:]|:[^ ])*(failed|error): )+`)
+	quoteNoisePattern   = text.LazyRegexp("[^ -~…]|[`$\\\\<>#]")
 	responseBodyPattern = text.LazyRegexp(`(?s)<(?i:\?xml|!doctype|html|error>)(?:.*?<Code>(\w+)</Code>)?.*`)
 	quotedCausePattern  = text.LazyRegexp(`(message: |error: |\(None, )\\?"([^",}\n][^"\n]*)"`)
 	quotedValuePattern  = text.LazyRegexp(`([ (])\\?"[^",}\n][^"\n]*"(?:\w[^\s"]*)?`)
