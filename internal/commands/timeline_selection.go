@@ -45,7 +45,7 @@ func applyTimelineSelection(flags *cli.Context, selection timeline.Selection, ti
 	for _, given := range selection.Nodes {
 		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.LookupNodes(given)) > 0 }) {
 			hint := spelling.DidYouMeanName(given, slices.Concat(lists.Map(timelines, (*timeline.Timeline).KnownNodeNames)...))
-			errs = multierror.Append(errs, usageErrorf("--node: no log or capture mentions %q%s", given, hint))
+			errs = multierror.Append(errs, usageErrorf("--node: no server log or capture mentions %q%s", given, hint))
 		}
 	}
 	if errs != nil {

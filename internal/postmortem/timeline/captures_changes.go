@@ -403,7 +403,10 @@ func (h *historian) addChange(p *ErrorPeriod, now *observation, records []shownE
 	// the same. Such an event is only a detail.
 	e.IsDetail = now.showsLessThan(p.last) || now.isStale() && now.state.IsAboutData(p.Rule)
 	if !e.IsDetail && !p.isAboutMember {
-		p.laterTitle, p.changed = now.titleOf(p.first.lacking(now, records)), when
+		// An error can extend to further segments without a change of its title.
+		if later := now.titleOf(p.first.lacking(now, records)); later != p.Title {
+			p.laterTitle, p.changed = later, when
+		}
 	}
 	return []Event{e}
 }

@@ -69,7 +69,8 @@
 // Stage 5, incidents_*: narrowAndListIncidents (incident.go) lists the incidents of both sources.
 // It narrows the times of the captured outages to those of the logged ones, joins and explains
 // them, and puts the worst first. The headline, the table, the order of the errors and the JSON
-// report all follow that list. incidents_merge.go reconciles the other facts of the two sources.
+// report all follow that list. incidents_stages.go tells the stages of one outage apart, and
+// incidents_merge.go reconciles the other facts of the two sources.
 //
 // Stage 6, report_*: conclude adds the effects of events, the caveats and the [Summary] with its
 // headline.

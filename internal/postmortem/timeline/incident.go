@@ -36,6 +36,7 @@ type Incident struct {
 	// symptom, if it is not empty, replaces Title in the headline. why states the cause in complete
 	// sentences, and follows the symptom. details are the sentences below the headline.
 	symptom, why, details string
+	firstTitle            string           // Title without Period.laterTitle, if the incident has that second stage
 	resolution            string           // ErrorPeriod.Resolution, if the incident is a single error
 	logged                *loggedOutage    // what the server logs show of an outage, or nil
 	down                  []cluster.NodeID // the nodes that were down when an outage was last seen
@@ -129,6 +130,7 @@ func errorIncidents(errors []*ErrorPeriod) []*Incident {
 func (p *ErrorPeriod) newIncident() *Incident {
 	incident := &Incident{Period: p.Period, Partitions: p.partitions, details: p.describeEnding()}
 	incident.errors, incident.resolution = append([]*ErrorPeriod{p}, p.effects...), p.Resolution
+	incident.firstTitle = p.Title
 	incident.Title += wording.If(p.laterTitle != "", ". Later: "+p.laterTitle)
 	if p.Node != 0 {
 		incident.Nodes = []cluster.NodeID{p.nodeID()}
@@ -179,7 +181,8 @@ func addLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*
 //
 // The captures may already have shown the same event, as an incident in which data was at risk on
 // the same node at the same time. In that case, the time in the server log only makes the beginning
-// of that incident more precise. Every other element of lostDisks is appended.
+// of that incident more precise. But if the captures show the removal of the node, and it may have
+// followed the loss, the incident gets both as stages. Every other element of lostDisks is appended.
 func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 	captured := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData })
 	for _, lost := range lostDisks {
@@ -187,9 +190,13 @@ func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 			logged := Interval{From: lost.Began.Latest, To: lost.LastSeen + timeTolerance}
 			return intersects(i.Nodes, lost.Nodes) && i.possible().interval().overlaps(logged)
 		})
-		if same == nil {
+		switch {
+		case same == nil:
 			incidents = append(incidents, &lost)
-		} else {
+		case len(same.errors) > 0 && same.errors[0].isAboutMember && same.Began.Latest >= lost.Began.Latest:
+			same.firstTitle, same.laterTitle, same.changed = lost.Title, same.Title, same.Began
+			same.Title, same.Began = lost.Title+". Later: "+same.Title, lost.Began
+		default:
 			same.Began = same.Began.narrowedTo(Window{Latest: lost.Began.Latest})
 		}
 	}
@@ -248,6 +255,12 @@ func (i *Incident) isBrief() bool {
 	return i.Impact == ImpactOutage && i.possible().isBounded() && i.possible().length() < minNotableOutage
 }
 
+// isFinalShutdown reports whether the incident is only the stop of the cluster with which the server
+// logs end. It is not if a capture shows the outage too.
+func (i *Incident) isFinalShutdown() bool {
+	return i.logged != nil && i.logged.isShutdown && len(i.errors) == 0
+}
+
 // A rank is the severity class of an incident, by which reports sort the incidents.
 type rank int
 
@@ -266,9 +279,11 @@ const (
 )
 
 func (i *Incident) rank() rank {
-	// The server logs may simply end during a failover.
+	// The server logs may simply end during a failover, or with the stop of the cluster. Such an outage
+	// counts only with the length that they show.
 	mayBeFailover := i.logged != nil && len(i.logged.stoppages) == 0 && len(i.errors) == 0 &&
 		i.Certain().length() <= briefDowntime
+	mayLast := !mayBeFailover && !i.isFinalShutdown()
 	switch {
 	case i.Suppressed:
 		return rankSuppressed
@@ -276,11 +291,11 @@ func (i *Incident) rank() rank {
 		return rankLostData
 	case i.SealedEmpty > 0:
 		return rankPossiblyLostData
-	case i.Ending == Ongoing && !mayBeFailover:
+	case i.Ending == Ongoing && mayLast:
 		return rankOngoing
 	case i.Ending == Undecided && i.precedesSelection:
 		return rankSeenEarlier
-	case i.Ending == Undecided && !mayBeFailover:
+	case i.Ending == Undecided && mayLast:
 		return rankLastSeen
 	case i.discontinuity != nil && i.discontinuity.isRewind():
 		return rankRewind

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -87,8 +88,8 @@ func TestNew_NamesRootCause(t *testing.T) {
 			forbidden: []string{"manually", "crashed"},
 		},
 		"stories/one-server-1.6.2": {
-			want: []string{"All partitions have been unavailable since 01:54:42", "available again at 01:54:06",
-				"All partitions: solo crashed", "solo shut down on request"},
+			want: []string{"All partitions were unavailable for 21 s", "the cluster down since 01:54:42",
+				"available again at 01:54:06", "All partitions: solo crashed", "solo shut down on request"},
 		},
 		"stories/slow-start-1.6.2": {
 			want:      []string{"All partitions were unavailable for 2 min", "n1, n2 and n3 crashed at the same time"},
@@ -344,5 +345,28 @@ func TestTimeline_ReportsAFullStopDespiteAMissingLog(t *testing.T) {
 	fullStop := trueIncidents[5]
 	if !slices.ContainsFunc(tl.Incidents, func(told *timeline.Incident) bool { return fullStop.isToldBy(told, tl.To) }) {
 		t.Errorf("want the outage of 00:05:45 in:\n%s", printedText(tl, false))
+	}
+}
+
+// Reports also mention the cluster's numbered logs, as in "logs 0-3 are writable again".
+func TestReport_CallsTheFilesServerLogs(t *testing.T) {
+	ofFiles := regexp.MustCompile(`(?i)(\w+) logs? (?:ends?|begins?|shows?|do(?:es)? not|in the input|of \S+ (?:has|and))\b`)
+	mentions := 0
+	for _, name := range []string{
+		"server-logs/incidents/orders/logs.tar.gz", "server-logs/stories/one-server-1.6.2.tar.gz",
+		"history/outages/logs-at-level-warn.tar.zst", "history/outages/outage-in-the-logs-of-new-pods.tar.zst",
+		"history/outages/delayed-call-crashes-two-nodes.tar.zst", "history/one-node/killed-while-idle.tar.zst",
+	} {
+		files := testincident.ParseLogs(t, testpath.Captures(name))
+		for _, logs := range append(files, slices.Concat(files...)) {
+			for _, match := range ofFiles.FindAllStringSubmatch(renderTimeline(timeline.New(logs)), -1) {
+				if mentions++; !strings.EqualFold(match[1], "server") {
+					t.Errorf("the report on %s says %q, want \"server logs\"", name, match[0])
+				}
+			}
+		}
+	}
+	if mentions == 0 {
+		t.Error("no report mentions the server logs")
 	}
 }

@@ -95,7 +95,7 @@ func (t *Timeline) describeCause(worst *loggedOutage, suspects []Event) string {
 		for _, d := range startingBetween(downtimes, lostAt, lostAt+1) { // the trigger names only one kind of failure
 			cause += wording.If(d.Cause != nearestCause(downtimes, span.From), ", "+d.name+" "+causePhrases[d.Cause].one)
 		}
-		cause += ", and the metadata store lost its quorum"
+		cause += t.describeVotersDown(lostAt, downtimes) + ", and the metadata store lost its quorum"
 	case worst.findCause(suspects, kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}) != nil:
 		cause += ", and there was no spare log server"
 	}
@@ -111,7 +111,7 @@ func (t *Timeline) describeTrigger(worst *loggedOutage, suspects []Event) string
 	case len(downtimes) > 0:
 		return t.describeNodeFailures(downtimes, span.From)
 	case len(startingNear(worst.stoppages, span.From)) > 0:
-		return "Most nodes were already down when the logs began"
+		return "Most nodes were already down when the server logs began"
 	case brokenLink != nil:
 		return brokenLink.Description
 	case len(worst.parts) > 1 && span.wait == waitForSegment:

@@ -153,6 +153,7 @@ func TestCause_PanicEndsTheLogOfACrashedProcess(t *testing.T) {
 func TestEvents_PanicBelongsToItsProcess(t *testing.T) {
 	const (
 		start  = " INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n1"
+		signal = " INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM"
 		panics = " ERROR tracing_panic: A panic occurred panic.payload="
 		exits  = " ERROR restate_core::task_center: Shutting down: task 18 panicked: Any { .. }"
 	)
@@ -172,9 +173,17 @@ func TestEvents_PanicBelongsToItsProcess(t *testing.T) {
 			[]string{"30" + start, "31" + panics + "two"},
 			"had crashed unobserved; exited at startup: panic 'two'",
 		},
+		"a requested stop and a panic in it": {
+			[]string{"20" + signal, "20.1" + panics + "one", "20.2" + exits},
+			"shut down on request",
+		},
+		"a requested stop and a failed start": {
+			[]string{"20" + signal, "30" + start, "31" + panics + "two", "32" + exits},
+			"shut down on request; exited at startup: panic 'two'",
+		},
 		"two failed starts": {
 			[]string{"30" + start, "31" + panics + "one", "40" + start, "41" + panics + "two", "42" + exits},
-			"exited at every startup: panic 'one', and later: panic 'two'; had crashed unobserved",
+			"had crashed unobserved; exited at every startup: panic 'one', and later: panic 'two'",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -205,5 +214,36 @@ func TestListedEvents_KeepTheNodeThatEndedAnOutage(t *testing.T) {
 	}
 	if want := []string{"shut down on request", "started"}; !slices.Equal(got, want) {
 		t.Errorf("the key events of N4 are %q, want %q", got, want)
+	}
+}
+
+func TestEvents_PanicAtStartupIsAFailedStart(t *testing.T) {
+	const (
+		panics = ` ERROR tracing_panic: A panic occurred panic.payload="assertion failed: is_ready"`
+		failed = "n1 exited at startup: panic 'assertion failed: is_ready'"
+	)
+	container := testincident.File{Name: "n1.log", Content: []byte(
+		"2026-12-22T07:00:21.0Z" + startLine + "\n2026-12-22T07:00:22.0Z" + panics + "\n")}.Parse(t)
+	stopped := readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
+		"21"+startLine, "22"+panics)
+	peer := readLogOf(t, 2, "80 INFO restate_node::failure_detector::node_state: "+
+		"N1:2 transitioned from Suspect(since 5s ago) to Alive (gossip-age=0)", lastLine)
+	for name, test := range map[string]struct {
+		logs []*serverlog.Log
+		want []string
+	}{
+		"the node has no id yet":  {container, []string{"22 s: " + failed}},
+		"a peer sees a later run": {append(stopped, peer...), []string{"20 s: n1 shut down on request", "22 s: " + failed, "75 s: n1 started"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, e := range timeline.New(test.logs).Events {
+				title, _, _ := strings.Cut(e.Title, " (")
+				got = append(got, fmt.Sprintf("%d s: %s", e.Time%serverlog.Hour/serverlog.Second, title))
+			}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("the events are %q, want %q", got, test.want)
+			}
+		})
 	}
 }

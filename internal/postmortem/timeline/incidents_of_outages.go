@@ -223,7 +223,8 @@ func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 	causes := lists.Map(i.namedCauses(), func(p *ErrorPeriod) string { return p.Title })
 	i.symptom = i.Title
 	if i.logged != nil {
-		causes = slices.Insert(causes, 0, t.describeCause(i.logged, suspects))
+		causes = slices.Insert(causes, 0, t.describeCause(i.logged, suspects),
+			t.describeDoubts(i), t.describeSpread(i.logged))
 		if names := lists.SortedUnion(nodeFailures(i.logged.awaited).names()); len(names) > 0 {
 			causes = append(causes, "The outage ended after "+wording.JoinAnd(names)+" returned")
 			i.Nodes = lists.SortedUnion(i.Nodes, lists.Map(i.logged.awaited, func(d Downtime) cluster.NodeID { return d.node }))
@@ -286,7 +287,7 @@ func (t *Timeline) capturedLabels(i *Incident, ids []cluster.NodeID) []string {
 // began with such a crash. Otherwise it returns "".
 func (i *Incident) describeUnobservedStart() string {
 	isUnobserved := i.logged != nil && earliestBeginning(i.logged.causes) != 0
-	return wording.If(isUnobserved, "No log shows the time of the crash.")
+	return wording.If(isUnobserved, "No server log shows the time of the crash.")
 }
 
 // describeRemainder returns a sentence that states which partitions and nodes were still affected

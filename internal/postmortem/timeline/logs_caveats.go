@@ -86,13 +86,14 @@ func (cv *clusterView) hadReasonToWarn(n *nodeHistory) bool {
 func (d logCaveats) missingLines() []caveat {
 	return []caveat{
 		{instances: d.gaps, describe: func(gaps []string) string {
-			return "Log lines are missing between " + wording.JoinAnd(gaps) + mayMiss
+			return "Server log lines are missing between " + wording.JoinAnd(gaps) + mayMiss
 		}},
 		{instances: d.early, describe: func(ends []string) string {
-			return wording.Plural(len(ends), "A log ends", "Logs end") + " early, at " + wording.JoinAnd(ends) + mayMiss
+			return wording.Plural(len(ends), "A server log ends", "Server logs end") + " early, at " +
+				wording.JoinAnd(ends) + mayMiss
 		}},
 		{instances: d.late, describe: func(starts []string) string {
-			return wording.Plural(len(starts), "A log begins", "Logs begin") + " late, at " +
+			return wording.Plural(len(starts), "A server log begins", "Server logs begin") + " late, at " +
 				wording.JoinAnd(starts) + mayMiss
 		}},
 	}
@@ -109,36 +110,37 @@ func (cv *clusterView) collectCaveats(logs []*serverlog.Log, span Window) []cave
 	}
 	add := func(parts ...string) { addUntil(0, parts...) }
 	if slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved }) {
-		add("Several servers wrote to one log, and their lines cannot be told apart", mayMiss,
+		add("Several servers wrote to one file, and their lines cannot be told apart", mayMiss,
 			" Save a separate file for each server.")
 	} else if count := cv.logs.unidentified.count - cv.logs.unidentified.warningOnly; count > 0 {
-		add(wording.CountWithVerb(count, "log", "does not identify its node", "do not identify their nodes"),
+		add(wording.CountWithVerb(count, "server log", "does not identify its node", "do not identify their nodes"),
 			mayMiss, " A longer excerpt may include the node id.")
 	}
 	if count := cv.logs.unidentified.warningOnly; count > 0 {
-		add(wording.CountWithVerb(count, "log", "has", "have"), " only warnings and errors", mayMiss,
+		add(wording.CountWithVerb(count, "server log", "has", "have"), " only warnings and errors", mayMiss,
 			" Restate logs starts, stops and leaders at the log level info, on standard output.",
 			" Check the setting log-filter, and that standard output was saved.")
 	}
 	if cv.logs.unidentified.count == 0 && len(caveats.missing) > 0 {
 		add(wording.ListWithVerb(caveats.missing,
-			"has no log in the input: the state of the partitions that it led is unknown.",
-			"have no logs in the input: the state of the partitions that they led is unknown."))
+			"has no server log in the input: the state of the partitions that it led is unknown.",
+			"have no server logs in the input: the state of the partitions that they led is unknown."))
 	}
 	if cv.logs.unidentified.count == 0 && len(caveats.gone) > 0 {
 		addUntil(caveats.goneBy, wording.ListWithVerb(caveats.gone,
-			"has no log in the input, but was", "have no logs in the input, but were"),
+			"has no server log in the input, but was", "have no server logs in the input, but were"),
 			" gone by ", formatTimeIn(span, caveats.goneBy), ": earlier outages may be missing.")
 	}
 	if cv.logs.droppedBefore != 0 {
 		add("There are too many events. Events before ", cv.logs.droppedBefore.UTC().Format(time.DateTime),
-			" are omitted; pass a shorter excerpt of the logs to see them.")
+			" are omitted; pass a shorter excerpt of the server logs to see them.")
 	}
 	if len(cv.sortedNodes) == maxNodes {
-		add("The logs mention ", wording.Count(maxNodes, "node"), " or more: further nodes are omitted.")
+		add("The server logs mention ", wording.Count(maxNodes, "node"), " or more: further nodes are omitted.")
 	}
 	logsHave := func(names []string) string {
-		return wording.Plural(len(names), "The log of ", "The logs of ") + wording.ListWithVerb(names, "has", "have")
+		return wording.Plural(len(names), "The server log of ", "The server logs of ") +
+			wording.ListWithVerb(names, "has", "have")
 	}
 	if len(caveats.wholeSeconds) > 0 {
 		add(logsHave(caveats.wholeSeconds), " timestamps in whole seconds: outages under 3 s may be missing.")
@@ -166,7 +168,7 @@ func (cv *clusterView) unexplainedSilences(span Window) caveat {
 		}
 		d.instances = append(d.instances, caveatInstance{
 			span: Interval{From: died.Time - died.Duration}, // the peer may have stayed down
-			label: fmt.Sprintf("The logs do not show why a node received no gossip for %s until %s%s",
+			label: fmt.Sprintf("The server logs do not show why a node received no gossip for %s until %s%s",
 				wording.Duration(died.Duration), formatTimeIn(span, died.Time), mayMiss),
 		})
 	}

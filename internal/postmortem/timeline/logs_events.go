@@ -147,7 +147,7 @@ func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (lis
 // the downtime mentions it.
 func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	if at := downtime.runningBy; at != 0 {
-		list = append(list, n.newEvent(at, kindStarted, "was running again, but no log shows its start"))
+		list = append(list, n.newEvent(at, kindStarted, "was running again, but no server log shows its start"))
 	}
 	isOwnEvent := downtime.To-downtime.From > briefDowntime || n.changesHolderIn(downtime.Interval)
 	if isOwnEvent && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
@@ -244,6 +244,7 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 	},
 	serverlog.MemoryOvercommitted: {"memory-overcommitted", "", "may use more memory than it has", ""},
 	serverlog.FatalError:          {kindStartFailed, "", "exited at startup", "exited at every startup"},
+	serverlog.Panicked:            {kindStartFailed, "", "exited at startup", "exited at every startup"},
 	serverlog.ServiceUnreachable:  {kindServiceDown, "", "was unreachable", ""},
 }
 
@@ -358,6 +359,8 @@ func (cv *clusterView) trackEpisodeMessage(entry message, snapshotLSNs, nextSegm
 	case serverlog.FatalError:
 		id := entry.Process.Node.ID
 		return id == 0 || entry.Process.IsBlocked && !cv.node(id).hasFailedStartAt(entry.Time)
+	case serverlog.Panicked:
+		return entry.IsPanic && entry.Process.HasStart && entry.Process.Node.ID == 0
 	// With identified logs, these are reported as partition outages. A rejected write is their
 	// cause.
 	case serverlog.AppendWaveFailed, serverlog.LeaderElectionFailed:

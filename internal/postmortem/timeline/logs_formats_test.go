@@ -158,7 +158,7 @@ func TestNew_ReportsInterleavedServers(t *testing.T) {
 	if !strings.HasPrefix(got.Headline, "Unknown") {
 		t.Errorf("Headline = %q, want it to begin with Unknown", got.Headline)
 	}
-	if rendered, want := renderTimeline(got), "Several servers wrote to one log"; !strings.Contains(rendered, want) {
+	if rendered, want := renderTimeline(got), "Several servers wrote to one file"; !strings.Contains(rendered, want) {
 		t.Errorf("want %q in the timeline:\n%s", want, rendered)
 	}
 }
@@ -200,7 +200,7 @@ func TestNew_ReportsLogGapInsteadOfOutage(t *testing.T) {
 				}), saveUnchanged)
 				truth.Check(t, got, false, minDetectableOutage("orders"))
 				caveat := onlyCaveat(t, got)
-				for _, want := range []string{"Log lines are missing", server} {
+				for _, want := range []string{"Server log lines are missing", server} {
 					if !strings.Contains(caveat, want) {
 						t.Errorf("the caveat is %q, want %q in it", caveat, want)
 					}
@@ -229,7 +229,7 @@ func TestNew_HealthyClusterHasNoEvents(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.at[11:] > "07:20:27"
 	}), saveUnchanged)
-	const want = "All partitions were available as far as the logs show. The logs end at 07:19:57.\n"
+	const want = "All partitions were available as far as the server logs show. The server logs end at 07:19:57.\n"
 	if rendered := renderTimeline(got); rendered != want {
 		t.Errorf("the timeline is %q, want %q", rendered, want)
 	}
@@ -267,7 +267,7 @@ func TestNew_LateLogCausesNoGapInOthers(t *testing.T) {
 		return m.server == "n1" && m.at[11:] < "07:20:00"
 	}), saveUnchanged)
 	rendered := renderTimeline(got)
-	if forbidden := "Log lines are missing"; strings.Contains(rendered, forbidden) {
+	if forbidden := "Server log lines are missing"; strings.Contains(rendered, forbidden) {
 		t.Errorf("want no %q in the timeline:\n%s", forbidden, rendered)
 	}
 	if want := "some for at least 73 s"; !strings.Contains(rendered, want) {
@@ -287,7 +287,7 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 		text:   "2026-12-22T07:20:27.000001Z  INFO restate_node: Rebalancing the memory budget\n",
 	}
 	got := buildTimeline(t, append(healthy, slices.Repeat([]rawMessage{chatter}, 100)...), saveUnchanged)
-	const want = "All partitions were available as far as the logs show. The logs end at 07:20:27.\n"
+	const want = "All partitions were available as far as the server logs show. The server logs end at 07:20:27.\n"
 	if rendered := renderTimeline(got); rendered != want {
 		t.Errorf("the timeline is %q, want %q", rendered, want)
 	}
@@ -296,8 +296,8 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 func TestSelect_LimitsSummaryToSelectedPartitions(t *testing.T) {
 	got := buildTimeline(t, readMessages(t, "orders"), saveUnchanged)
 	got.Select(timeline.Selection{Partitions: []cluster.PartitionID{1}})
-	if want := "Since 07:23:23, the selected partitions have been available as far as the logs show. " +
-		"The logs end at 07:24:17."; !strings.HasSuffix(got.Cause, want) {
+	if want := "Since 07:23:23, the selected partitions have been available as far as the server logs show. " +
+		"The server logs end at 07:24:17."; !strings.HasSuffix(got.Cause, want) {
 		t.Errorf("Cause = %q, want it to end with %q", got.Cause, want)
 	}
 }

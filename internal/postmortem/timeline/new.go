@@ -60,6 +60,7 @@ func newTimeline(logs []*serverlog.Log, series Series, others succession) *Timel
 			totalPartitions:       len(partitions),
 			downtimes:             nodes.downtimes,
 			stoppages:             stoppages,
+			voterChanges:          index.byKind[serverlog.MetadataMembersChanged],
 			registeredAt:          index.registeredAt,
 			periodicDroppedBefore: index.periodicDroppedBefore,
 			membersWithoutQuorum:  serverlog.MembersWithoutQuorum(logs),

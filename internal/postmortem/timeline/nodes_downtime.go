@@ -85,9 +85,11 @@ func (m message) shownReason() serverlog.Reason {
 	return serverlog.Reason("panic '" + m.Quote + "'" + meaning)
 }
 
-// quotedFrom returns the file and the line of m if shownReason has a quote, and otherwise "".
+// quotedFrom returns the file and the line of m if shownReason has a quote, or refers to an address
+// that only the line contains. Otherwise it returns "".
 func (m message) quotedFrom() string {
-	if !m.IsReasonQuoted && !m.IsPanic || m.Reason == "" {
+	needsLine := m.IsReasonQuoted || m.IsPanic || m.Reason == serverlog.ReasonNoMetadataServer
+	if !needsLine || m.Reason == "" {
 		return ""
 	}
 	return m.Place()
@@ -142,6 +144,11 @@ func (ns *nodeStates) findDowntimes(
 			writer.recordExit(entry)
 		case serverlog.FatalError:
 			writer.recordExit(entry)
+		// A panic of the main thread ends a start without a fatal error.
+		case serverlog.Panicked:
+			if p := entry.Process; entry.IsPanic && p.HasStart && !writer.hasLoggedWork(p.FirstTime, p.LastTime+1) {
+				writer.recordExit(entry)
+			}
 		case serverlog.ProcessPaused:
 			writer.recordPause(entry)
 			for _, id := range jointPauses[entry] {
@@ -265,7 +272,7 @@ func (n *nodeHistory) explainByFinalPanic(d *Downtime) {
 	}
 }
 
-// recordExit begins a downtime of n with the shutdown or the fatal error that it logged in entry.
+// recordExit begins a downtime of n with the shutdown, the fatal error or the panic in entry.
 func (n *nodeHistory) recordExit(entry message) {
 	if entry.Process.IsBlocked {
 		n.recordBlockedStart(entry)

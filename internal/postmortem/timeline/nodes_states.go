@@ -224,7 +224,11 @@ func (n *nodeHistory) isMemberAt(at Time) bool {
 // metadataMembersAt returns the members of the metadata cluster as last logged before the given
 // time, or else as first logged after it. It returns nil if the logs name none.
 func (ns *nodeStates) metadataMembersAt(at Time) []cluster.NodeID {
-	changed := ns.logs.byKind[serverlog.MetadataMembersChanged]
+	return votersAt(ns.logs.byKind[serverlog.MetadataMembersChanged], at)
+}
+
+// votersAt is metadataMembersAt for the given MetadataMembersChanged messages, which must be sorted.
+func votersAt(changed []message, at Time) []cluster.NodeID {
 	if len(changed) == 0 {
 		return nil
 	}

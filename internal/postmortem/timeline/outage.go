@@ -76,6 +76,13 @@ func (o outage) end() Time {
 	return slices.MaxFunc(o, func(a, b unavailability) int { return cmp.Compare(a.end(), b.end()) }).end()
 }
 
+// longestOfEach returns the longest interval of each partition.
+func (o outage) longestOfEach() outage {
+	return lists.Map(lists.GroupBy(o, unavailability.partition), func(same []unavailability) unavailability {
+		return slices.MaxFunc(same, func(a, b unavailability) int { return cmp.Compare(a.length(), b.length()) })
+	})
+}
+
 // durationRange returns the shortest and the longest duration in the outage. An ongoing interval is
 // measured up to end.
 func (o outage) durationRange(end Time) (shortest, longest Time) {
@@ -116,6 +123,8 @@ type loggedOutage struct {
 	stoppages []stoppage // empty if only the leaders show the outage
 	causes    []Downtime // the downtimes that began the outage, in order
 	awaited   []Downtime // the result of Timeline.findAwaited
+	// isShutdown is the result of Timeline.isFinalShutdown.
+	isShutdown bool
 }
 
 // isTotal reports whether no node worked at some time of the outage. o may be nil.
@@ -221,7 +230,7 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 		o.causes = failures
 	}
 	slices.SortStableFunc(o.causes, compareStartTimes)
-	o.awaited = t.findAwaited(o)
+	o.awaited, o.isShutdown = t.findAwaited(o), t.isFinalShutdown(o)
 	return o
 }
 
@@ -327,6 +336,9 @@ func (t *Timeline) beginningOf(o *loggedOutage) Window {
 		if first < o.From-second {
 			began.Earliest = first
 		}
+	}
+	if doubts := t.doubtsBefore(o); len(doubts) > 0 {
+		began.Earliest = min(began.Earliest, doubts[0].From)
 	}
 	for _, served := range slices.Backward(t.captured.served[:countBefore(t.captured.served, o.From)]) {
 		if served.Latest <= o.From { // otherwise it may have observed the recovery

@@ -115,7 +115,7 @@ func addIncidents(p *page.Page, tl *Timeline) []*Incident {
 	}
 	briefCount := len(tl.Incidents) - len(listed)
 	mayBeLonger := slices.ContainsFunc(tl.Incidents, func(i *Incident) bool { return i.isBrief() && i.mayBePart() })
-	brief := wording.Count(briefCount, "outage") + " of " + wording.If(mayBeLonger, "which the logs show ") +
+	brief := wording.Count(briefCount, "outage") + " of " + wording.If(mayBeLonger, "which the server logs show ") +
 		"under " + wording.Duration(minNotableOutage)
 	if len(listed) < 2 {
 		if briefCount > 1 {

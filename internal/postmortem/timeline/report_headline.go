@@ -21,7 +21,7 @@ func (t *Timeline) summarizeLogs(caveats []string) (s Summary) {
 	isCovered := len(caveats) == 0 && len(t.Partitions) > 0 && !mayHideOutage
 	switch {
 	case t.To < t.From:
-		return Summary{Statement: "Unknown: the logs do not cover that time. They run from " +
+		return Summary{Statement: "Unknown: the server logs do not cover that time. They run from " +
 			t.FormatTime(t.logged.span.From) + " to " + t.FormatTime(t.logged.span.To) + "."}
 	case t.To == 0:
 		s.Statement = "To see whether partitions were available, add the server logs."
@@ -44,7 +44,7 @@ func (t *Timeline) summarizeLogs(caveats []string) (s Summary) {
 	return s
 }
 
-const unknownAvailability = "Unknown: these logs do not show whether all partitions were available."
+const unknownAvailability = "Unknown: these server logs do not show whether all partitions were available."
 
 // describeCalmLogs returns the headline for complete logs without an outage. If the logs begin with
 // a restart, the headline calls the partitions available only from the time at which each had a
@@ -60,11 +60,11 @@ func (t *Timeline) describeCalmLogs() string {
 	return unknownAvailability
 }
 
-// describeLimitOfLogs returns the text that follows "available" in a headline: " as far as the logs
-// show", and when the logs end.
+// describeLimitOfLogs returns the text that follows "available" in a headline: " as far as the server
+// logs show", and when the logs end.
 func (t *Timeline) describeLimitOfLogs() string {
-	return " as far as the logs show" + wording.If(t.isTimeSelected, ", within the selected time") +
-		". The logs end at " + t.FormatTime(t.logged.span.To) + "."
+	return " as far as the server logs show" + wording.If(t.isTimeSelected, ", within the selected time") +
+		". The server logs end at " + t.FormatTime(t.logged.span.To) + "."
 }
 
 // describeUnloggedRestart returns the advice to add earlier logs, if the logs begin with a restart
@@ -72,8 +72,8 @@ func (t *Timeline) describeLimitOfLogs() string {
 func (t *Timeline) describeUnloggedRestart() string {
 	at := t.logged.unloggedRestart
 	return wording.If(at != 0 && at <= t.To && t.From <= min(t.To, at+maxRecoveryTime),
-		"The logs begin with a restart, and do not show the downtime before it: "+
-			"add the earlier logs, such as from kubectl logs --previous.")
+		"The server logs begin with a restart, and do not show the downtime before it: "+
+			"add the earlier server logs, such as from kubectl logs --previous.")
 }
 
 // MarkClusterFaulty records that a check found errors in the cluster, so that the headline does not
@@ -168,12 +168,10 @@ func (t *Timeline) describeAvailableSince(since Time) string {
 
 // summarizeLoggedOutage returns the headline for the outage i, for which isDatedByLogs must be
 // true. It states which partitions were unavailable, from when and for how long. If a partition has
-// several intervals, it uses the longest.
+// several intervals, it uses the longest. Partitions to which the outage spread later are left to
+// Summary.Why.
 func (t *Timeline) summarizeLoggedOutage(i *Incident) Summary {
-	all := i.logged.parts
-	worst := outage(lists.Map(lists.GroupBy(all, unavailability.partition), func(same []unavailability) unavailability {
-		return slices.MaxFunc(same, func(a, b unavailability) int { return cmp.Compare(a.length(), b.length()) })
-	}))
+	worst := outage(lists.Without(i.logged.parts.longestOfEach(), i.logged.followers()))
 	lasting := lists.Filter(worst, func(u unavailability) bool { return u.To == 0 })
 	start := i.logged.From
 	// If some partitions stay unavailable, leave out those that only had a brief failover.
@@ -192,7 +190,7 @@ func (t *Timeline) summarizeLoggedOutage(i *Incident) Summary {
 		s.Statement = worst.describeLength(len(unlogged) > 0) + ", starting at " + at + "."
 	default:
 		s.Statement = " starting at " + at + ", and " + t.describeGroup(lasting) +
-			" remained so until the end of the logs."
+			" remained so until the end of the server logs."
 	}
 	return s
 }
@@ -219,9 +217,14 @@ func (o outage) describeLength(hasOthers bool) string {
 
 // describeSubject returns the subject of a sentence about the given partitions of the outage i,
 // such as "All partitions" or "At least partitions 1-3". count is 1 if the verb must be singular.
+// The subject omits the partitions to which the outage spread later.
 func (t *Timeline) describeSubject(ids []cluster.PartitionID, i *Incident) (subject string, count int) {
 	const several = 2
 	total := t.partitionCount(i.seen.Earliest)
+	if followers := i.logged.followers(); len(followers) > 0 {
+		ids = lists.Without(ids, partitionIDs(followers))
+		return "At least " + describePartitions(ids, total), len(ids)
+	}
 	isWholeStop := i.logged.isTotal() && (len(ids) == 0 || len(ids) >= t.logged.totalPartitions)
 	hasAll := len(ids) == total && total > 1
 	if isWholeStop || hasAll {

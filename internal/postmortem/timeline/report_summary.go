@@ -140,15 +140,19 @@ func (t *Timeline) mayEndLater(o *loggedOutage) bool {
 }
 
 // describeLastingOutage returns a remark if the server logs end during an outage that is not the
-// worst incident, and so is missing from the headline. It ignores outages that are no longer than a
+// worst incident, and so is missing from the headline. It ignores outages that may be only a
 // failover, and returns "" if there is no other.
 func (t *Timeline) describeLastingOutage() string {
 	for _, i := range t.Incidents[1:] {
+		if i.isFinalShutdown() && i.logged.isTotal() {
+			return "The server logs end with the cluster down since " + t.FormatTime(i.logged.From) +
+				", after a shutdown on request."
+		}
 		if i.Ending != Ongoing || i.logged == nil || i.Suppressed || i.Certain().length() < minNotableOutage {
 			continue
 		}
 		if lasting := lists.Filter(i.logged.parts, func(u unavailability) bool { return u.To == 0 }); len(lasting) > 0 {
-			return "The logs end with " + t.describeGroup(lasting) + " unavailable since " +
+			return "The server logs end with " + t.describeGroup(lasting) + " unavailable since " +
 				t.FormatTime(lasting[0].From) + "."
 		}
 	}
@@ -174,7 +178,7 @@ func (t *Timeline) describeFinalPanics() string {
 			string(final(same[0]).reason)+wording.Parenthesize(final(same[0]).quotedFrom))
 	}
 	lacksQuorum := len(t.Nodes) > 1 && slices.ContainsFunc(t.MetadataQuorumLosses, func(i Interval) bool { return i.To == 0 })
-	return "The logs end " + wording.If(lacksQuorum, "without a metadata quorum, and ") + "with " +
+	return "The server logs end " + wording.If(lacksQuorum, "without a metadata quorum, and ") + "with " +
 		strings.Join(clauses, ", and with ") + "."
 }
 
@@ -194,7 +198,7 @@ func (t *Timeline) newStage(verb string, i *Incident) Stage {
 func (t *Timeline) tellInOrder(s *Summary, p *Period, first *Incident, between []Stage, resolution string) {
 	cause := first.Title
 	if first.laterTitle != "" {
-		cause = first.errors[0].Title
+		cause = first.firstTitle
 		between = append(between, Stage{"then", t.describeWindow(first.changed), first.laterTitle, first.changed.Latest})
 	}
 	length := wording.If(p.HasEnded() || p.Certain().length() > sameMoment, p.describeLength())
@@ -461,7 +465,8 @@ func (t *Timeline) describePossibleCopy() string {
 		return wording.JoinAnd(names) + " are not named as one series." + caveat + "captures of each separately."
 	}
 	id := t.logged.duplicatedNode
-	return wording.If(id != 0, "Two logs show "+id.String()+" running at the same time."+caveat+"logs of each separately.")
+	return wording.If(id != 0, "Two server logs show "+id.String()+" running at the same time."+caveat+
+		"server logs of each separately.")
 }
 
 // findCaveats returns the sentences for t.Caveats. There is one for each caveat on the server logs
@@ -487,7 +492,7 @@ func (t *Timeline) findCaveats(incidents []*Incident, selection Selection) []str
 		caveats = append(caveats, t.describeUnknowns(unknowns))
 	}
 	if selection.Since != 0 && selection.Since < t.From && t.From <= t.To {
-		caveats = append(caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
+		caveats = append(caveats, "The server logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
 	}
 	return caveats
 }
@@ -497,7 +502,7 @@ func (t *Timeline) findCaveats(incidents []*Incident, selection Selection) []str
 func (t *Timeline) describeUnknowns(unknowns []unavailability) string {
 	longest := slices.MaxFunc(unknowns, func(a, b unavailability) int { return cmp.Compare(a.length(), b.length()) })
 	same := lists.Filter(unknowns, func(u unavailability) bool { return u.overlaps(longest.Interval) })
-	return "The logs do not show whether " + t.describeGroup(same) + " served " +
+	return "The server logs do not show whether " + t.describeGroup(same) + " served " +
 		t.describeWindow(Window{max(longest.From, t.From), min(longest.To, t.To)}) +
 		wording.If(len(same) < len(unknowns), ", among other times") + mayMiss
 }

@@ -64,6 +64,7 @@ type logFacts struct {
 	totalPartitions       int                // the number of partitions that the logs name
 	downtimes             []Downtime         // of all nodes, in chronological order
 	stoppages             []stoppage         // in order
+	voterChanges          []message          // the MetadataMembersChanged messages, in order
 	registeredAt          map[nodeStart]Time // see logIndex
 	periodicDroppedBefore Time               // see logIndex
 	membersWithoutQuorum  []serverlog.Member // at the end of the logs

@@ -199,7 +199,7 @@ func TestNew_ReportsLogThatEndsEarly(t *testing.T) {
 	got := timeline.New(logs)
 	readGroundTruth(t, "orders").Check(t, got, false, minDetectableOutage("orders"))
 	caveat := onlyCaveat(t, got)
-	for _, want := range []string{"A log ends early", "n1"} {
+	for _, want := range []string{"A server log ends early", "n1"} {
 		if !strings.Contains(caveat, want) {
 			t.Errorf("the caveat is %q, want %q in it", caveat, want)
 		}

@@ -28,7 +28,7 @@
   says: ['"headline": "[^"]*00:21:58']
   never: [not identify]
 
-# An unrelated service was away for seconds at 03:01:29. The logs end before N4 was disabled.
+# An unrelated service was away for seconds at 03:01:29. The server logs end before N4 was disabled.
 - run: timeline dangling-reference.tar.gz logs/dangling-reference.tar.gz
   exit: [0]
   says: ['UTC DATA AT RISK since 03:03:46', 'Server logs, 02:57:59 to 03:03:29', '03:01:29 service']
@@ -334,7 +334,7 @@
 # The selected time ends before the log begins, so the header has no period.
 - run: timeline --since 10:00:00 --until 10:01:00 one-node/crash-after-a-quiet-time.tar.zst/server.log
   exit: [0]
-  says: ['the logs do not cover that time']
+  says: ['the server logs do not cover that time']
   never: ['to 10:01:00 UTC']
 
 # One real server of 1.8.1 answered at 11:01:50, was killed then, and was started at 11:04:21: an outage of
@@ -583,7 +583,7 @@
 # Nothing happened in this time.
 - run: timeline --partition 0 --since 03:23:00 --until 03:26:20 busy/busy-upgrade-and-replacement.tar.zst/logs
   exit: [0]
-  says: ['were available as far as the logs show', 'The logs end at 03:40:08']
+  says: ['were available as far as the server logs show', 'The server logs end at 03:40:08']
   json:
     'incidents': null
 
@@ -672,7 +672,7 @@
 # Only the running containers. All partitions had been down for 85 s, and a handover followed.
 - run: timeline busy/handover-after-an-outage.tar.zst
   exit: [0]
-  says: ['The logs begin with a restart']
+  says: ['The server logs begin with a restart']
   json:
     'incidents.0.impact': outage
 
@@ -1370,7 +1370,7 @@
   exit: [0]
   says:
     - 'n2 exited: panic .Invocation have started., which means that a delayed call[^(]*\(\S*n2\.log:148\)'
-    - 'The logs end without a metadata quorum, and with n2 and n3 down after the panic .Invocation have started.'
+    - 'The server logs end without a metadata quorum, and with n2 and n3 down after the panic .Invocation have started.'
   never: ['must not panic', 'runtime panicked']
 
 # N4 stopped 17 s before an outage, which began with a seal that needed N4. It had left permanently before the later outages.
@@ -1409,3 +1409,10 @@
 - run: timeline outages/export-during-a-capture.tar.zst
   exit: [0]
   says: ['began by 12:03:06 ended between 12:02:57 and 12:03:39', '12:02:57 to 12:03:39 error ended']
+
+# Restate 1.8.1: N4 and N3 were restarted without the log-server role. The error of N4 later extended
+# to further segments, which is no second stage.
+- run: timeline removals/two-roles-dropped.tar.gz
+  exit: [0]
+  json:
+    'incidents.#(nodes.0=="N4").title': 'N4 lacks the log-server role, but log segments still need its records'
