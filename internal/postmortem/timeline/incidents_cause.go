@@ -41,6 +41,11 @@ var causePhrases = map[Cause]phrase{
 	Unreachable: {"was unreachable", "were unreachable"},
 }
 
+// phrase returns the phrase for the cause of d.
+func (d *Downtime) phrase() phrase {
+	return causePhrases[d.Cause].followedBy(wording.If(d.mayHaveHung, " or hung"))
+}
+
 // followedBy returns p with suffix appended to both forms.
 func (p phrase) followedBy(suffix string) phrase { return phrase{p.one + suffix, p.many + suffix} }
 
@@ -93,7 +98,7 @@ func (t *Timeline) describeCause(worst *loggedOutage, suspects []Event) string {
 	case len(startingNear(t.MetadataQuorumLosses, span.From)) > 0:
 		lostAt := startingNear(t.MetadataQuorumLosses, span.From)[0].From
 		for _, d := range startingBetween(downtimes, lostAt, lostAt+1) { // the trigger names only one kind of failure
-			cause += wording.If(d.Cause != nearestCause(downtimes, span.From), ", "+d.name+" "+causePhrases[d.Cause].one)
+			cause += wording.If(d.Cause != nearestCause(downtimes, span.From), ", "+d.name+" "+d.phrase().one)
 		}
 		cause += t.describeVotersDown(lostAt, downtimes) + ", and the metadata store lost its quorum"
 	case worst.findCause(suspects, kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}) != nil:
@@ -146,7 +151,8 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 			failures = append(failures, downtime)
 		}
 	}
-	verb := causePhrases[cause].many
+	what := failures[max(0, slices.IndexFunc(failures, func(d Downtime) bool { return d.mayHaveHung }))].phrase()
+	verb := what.many
 	if len(failures) > 1 && !failures.areSequential() {
 		const maxNamed = 3 // the events have all names
 		if len(failures) > maxNamed {
@@ -159,7 +165,7 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	if len(failures) == 1 {
 		// After failed starts, the reason belongs to them and not to the first failure.
 		reason := wording.If(last.FailedStarts == 0, reasonSuffix(last.Reason, last.QuotedFrom))
-		return last.name + " " + causePhrases[cause].one + meanwhile + reason
+		return last.name + " " + what.one + meanwhile + reason
 	}
 	until := last.From
 	if cause == Stopped && last.To != 0 {

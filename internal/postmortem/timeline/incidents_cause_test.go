@@ -181,6 +181,13 @@ func TestEvents_PanicBelongsToItsProcess(t *testing.T) {
 			[]string{"20" + signal, "30" + start, "31" + panics + "two", "32" + exits},
 			"shut down on request; exited at startup: panic 'two'",
 		},
+		"a start without a quorum panics": {
+			[]string{"20" + signal, "30" + start, "31 INFO restate_metadata_server: " +
+				"Run as member of the metadata cluster configuration=v1; [N1, N2, N3]",
+				"32 INFO restate_node::init: Failed to join the cluster", "33" + panics + "two"},
+			"shut down on request; started, but could not join the cluster without a metadata quorum; " +
+				"exited at startup: panic 'two'",
+		},
 		"two failed starts": {
 			[]string{"30" + start, "31" + panics + "one", "40" + start, "41" + panics + "two", "42" + exits},
 			"had crashed unobserved; exited at every startup: panic 'one', and later: panic 'two'",

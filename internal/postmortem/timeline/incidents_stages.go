@@ -47,9 +47,11 @@ func (t *Timeline) describeSpread(o *loggedOutage) string {
 		t.describeFailureAt(from)
 }
 
-// describeFailureAt formats the given time, followed by the nodes that failed then, if any.
+// describeFailureAt formats the given time, followed by the nodes that failed then, if any. It omits
+// a failure that may have begun earlier, such as a crash that only the next start reveals.
 func (t *Timeline) describeFailureAt(at Time) string {
-	if near := startingNear(t.logged.downtimes, at); len(near) > 0 {
+	near := lists.Filter(startingNear(t.logged.downtimes, at), func(d Downtime) bool { return !d.AtLeast })
+	if len(near) > 0 {
 		return t.FormatTime(at) + ", when " + t.describeNodeFailures(near, at)
 	}
 	return t.FormatTime(at)
@@ -96,7 +98,8 @@ func (t *Timeline) describeVotersDown(at Time, told nodeFailures) string {
 	down := nodeFailures(lists.Filter(t.logged.downtimes[:countBefore(t.logged.downtimes, at)], func(d Downtime) bool {
 		return d.end() > at && d.Cause != Slow && slices.Contains(voters, d.node) && !told.hasNode(d.name)
 	}))
-	return wording.If(len(down) > 0, " while "+wording.ListWithVerb(down.names(), "was", "were")+" down")
+	return wording.If(len(down) > 0, " while "+wording.ListWithVerb(down.names(), "was", "were")+" down"+
+		wording.If(slices.ContainsFunc(down, func(d Downtime) bool { return d.Cause.ProcessSurvives() }), " or unreachable"))
 }
 
 // isFinalShutdown reports whether the outage o is only the stop of the cluster, on request, with

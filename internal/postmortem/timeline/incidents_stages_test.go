@@ -128,6 +128,7 @@ func TestCause_NamesTheVoterThatWasAlreadyDown(t *testing.T) {
 		want    string
 	}{
 		{"a voter is down", downBy(Crashed, 1, 30, 0), " while n1 was down"},
+		{"a voter is cut off", downBy(Isolated, 1, 30, 0), " while n1 was down or unreachable"},
 		{"it has returned", downBy(Crashed, 1, 30, 60), ""},
 		{"it is no voter", downBy(Crashed, 4, 30, 0), ""},
 		{"only its gossip is late", downBy(Slow, 1, 30, 0), ""},

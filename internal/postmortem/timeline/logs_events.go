@@ -96,7 +96,7 @@ func (cv *clusterView) nodeEvents(node *nodeHistory) (list []Event) {
 // downtimeEvents returns the events of one downtime: the failed starts, if any, the beginning, and
 // the restart unless it followed within briefDowntime.
 func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (list []Event) {
-	what := causePhrases[downtime.Cause]
+	what := downtime.phrase()
 	why := reasonSuffix(downtime.Reason, downtime.QuotedFrom)
 	var backAfter, upgradedAt Time
 	if downtime.FailedStarts > 0 {

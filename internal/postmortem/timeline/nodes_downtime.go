@@ -35,6 +35,9 @@ type Downtime struct {
 	// runningBy is the time of the first sign of life of a process whose start no log shows, or 0. The
 	// downtime may have ended at any earlier time.
 	runningBy Time
+	// mayHaveHung is true for a crash after which the node's connections stayed open until they timed
+	// out. Its host may have lost power, or the process may have hung until it was killed.
+	mayHaveHung bool
 	// exit is why the process ended whose end began the downtime. firstStart and lastStart are why the
 	// first and the last failed start with a known reason did.
 	exit, firstStart, lastStart exitReason
@@ -144,9 +147,11 @@ func (ns *nodeStates) findDowntimes(
 			writer.recordExit(entry)
 		case serverlog.FatalError:
 			writer.recordExit(entry)
-		// A panic of the main thread ends a start without a fatal error.
+		// A panic of the main thread ends a start without a fatal error. A start without a metadata
+		// quorum has not ended its downtime, and is left to explainByFinalPanic.
 		case serverlog.Panicked:
-			if p := entry.Process; entry.IsPanic && p.HasStart && !writer.hasLoggedWork(p.FirstTime, p.LastTime+1) {
+			p := entry.Process
+			if entry.IsPanic && p.HasStart && !p.LacksQuorum() && !writer.hasLoggedWork(p.FirstTime, p.LastTime+1) {
 				writer.recordExit(entry)
 			}
 		case serverlog.ProcessPaused:
@@ -540,7 +545,10 @@ func (ns *nodeStates) handlePeerDead(died message, observer, peer *nodeHistory) 
 	back := slices.IndexFunc(returns, func(r message) bool { return r.Process == died.Process })
 	hasPeerSurvived := back >= 0 && returns[back].Peer == died.Peer
 	if !hasPeerSurvived || !ns.hasLostMostPeers(observer, died.Time) {
-		peer.beginDowntime(at, cause)
+		if d := peer.beginDowntime(at, cause); d.From == at && d.Cause == Crashed {
+			timeouts := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], at-second, died.Time+briefDowntime)
+			d.mayHaveHung = len(timeouts) > 0 && timeouts[0].Time > died.Time
+		}
 		return
 	}
 	// The observer lost most peers, which never restarted, so it was the isolated node.

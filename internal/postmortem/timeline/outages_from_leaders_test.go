@@ -235,3 +235,24 @@ func TestNew_IntervalsRunForwardInAnyOrderOfLines(t *testing.T) {
 		}
 	}
 }
+
+// N2 stops at 50 s for good. At 105 s, the leader N1 logs that an append has failed.
+func TestAppendBackoff_BeginsWithTheLastFailure(t *testing.T) {
+	const restart = " start; 91 is N3:2; 91 ready"
+	for _, test := range []struct {
+		name, refused, n3 string
+		want              Time
+	}{
+		{"only the stopped node refuses it", "N2(ERROR)", "90 stop; 91" + restart, 50},
+		{"a node that restarted later refuses it too", "N2(ERROR), N3(ERROR)", "90 stop; 91" + restart, 90},
+		{"that node restarted earlier", "N2(ERROR), N3(ERROR)", "20 stop; 21 start; 21 is N3:2; 21 ready", 50},
+		{"no node that refuses it is down", "N3(ERROR)", "90 stop; 91" + restart, 100},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			tl := scriptedTrio(t, "50 leaves N2:1; 105 retries ["+test.refused+"] log_id=0", "50 stop", test.n3)
+			if got := tl.Partitions[0].Outages[0].From % hour / second; got != test.want {
+				t.Errorf("the outage begins at %d s, want %d s", got, test.want)
+			}
+		})
+	}
+}

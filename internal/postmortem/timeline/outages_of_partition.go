@@ -404,7 +404,7 @@ func downtimesOfLeader(leader leadership, messages []message) (intervals []Inter
 		span := Interval{
 			From:             downtime.From,
 			To:               leader.To,
-			Explanation:      leader.labelAt(downtime.From) + " " + causePhrases[downtime.Cause].one,
+			Explanation:      leader.labelAt(downtime.From) + " " + downtime.phrase().one,
 			AtLeast:          downtime.AtLeast,
 			beginsWithLeader: true,
 		}
@@ -456,9 +456,13 @@ func (pa *partitionAnalyzer) appendBackoffInterval(wave message, leaderships []l
 		span.To = 0
 		span.AtLeast = false
 	}
+	// If one of the nodes that refused the append is down, appends may have succeeded until the last of
+	// them failed. That node may run again without storing records, for example while it waits for a
+	// metadata quorum, or because it has lost the log-server role.
+	isAnyDown := slices.ContainsFunc(wave.Nodes, func(id cluster.NodeID) bool { return pa.node(id).isDown(wave.Time, 0) })
 	for _, id := range wave.Nodes {
-		if n := pa.node(id); n.isDown(wave.Time, 0) {
-			span.From = max(span.From, n.lastDowntime(wave.Time).From)
+		if d := pa.node(id).lastDowntime(wave.Time); d != nil && isAnyDown {
+			span.From = max(span.From, d.From)
 		}
 	}
 	span.From = cmp.Or(span.From, wave.Time-firstAppendWaveTimeout)

@@ -1416,3 +1416,31 @@
   exit: [0]
   json:
     'incidents.#(nodes.0=="N4").title': 'N4 lacks the log-server role, but log segments still need its records'
+
+# Restate 1.8.1, with a client for each partition: n3 was restarted without the metadata-server role,
+# and stayed a voter. n2 was killed at 19:05:05, which stopped partitions 1-3 for 76 to 82 s. The others
+# served until n1 was restarted at 19:05:40. It then waited for a quorum until n2 started at 19:06:18.
+- run: timeline outages/crash-then-restart-without-quorum.tar.zst
+  exit: [0]
+  says:
+    - 'UTC At least partitions 2 and 3 were unavailable for up to 81 s, starting at 19:05:05\. N2 crashed\.'
+    - 'also show partitions 0 and 4-5 unavailable[^.]* from 19:05:40, when N1 shut down on request'
+
+# Restate 1.8.1: n3 and n4 were frozen at 18:59:55, killed at 19:00:35, and started at 19:00:50.
+# Partitions 0, 2, 4 and 5 failed for 57 to 59 s. The server log of n4 was not saved.
+- run: timeline outages/two-nodes-frozen-then-killed.tar.zst
+  exit: [0]
+  says: ['starting at 18:59:55\. N3 and N4 crashed or hung', '18:59:55 N3, N4 crashed or hung']
+
+# Restate 1.8.1: all nodes were killed at 18:57:32, and no partition served for 65 s. n1 started at
+# 18:57:52, and n2 at 18:58:27. From 18:59:27, the nodes were stopped one by one, 8 s apart.
+- run: timeline outages/all-killed-then-stopped-in-turn.tar.zst
+  exit: [0]
+  says: ['UTC OUTAGE from about 18:57 for 45 to 87 s', 'end with the cluster down since 18:59:35']
+
+# The same without the server log of n3. The start of n2 reveals its crash, but does not date it.
+- run: >-
+    timeline outages/all-killed-then-stopped-in-turn.tar.zst/logs/n1.log
+    outages/all-killed-then-stopped-in-turn.tar.zst/logs/n2.log
+  exit: [0]
+  says: ['also show partitions 1 and 3 unavailable for at least 9 s, from 18:58:27\.']
