@@ -98,8 +98,9 @@ func (t *Timeline) describeVotersDown(at Time, told nodeFailures) string {
 	down := nodeFailures(lists.Filter(t.logged.downtimes[:countBefore(t.logged.downtimes, at)], func(d Downtime) bool {
 		return d.end() > at && d.Cause != Slow && slices.Contains(voters, d.node) && !told.hasNode(d.name)
 	}))
-	return wording.If(len(down) > 0, " while "+wording.ListWithVerb(down.names(), "was", "were")+" down"+
-		wording.If(slices.ContainsFunc(down, func(d Downtime) bool { return d.Cause.ProcessSurvives() }), " or unreachable"))
+	mayRun := slices.ContainsFunc(down, func(d Downtime) bool { return d.Cause.ProcessSurvives() })
+	return wording.If(len(down) > 0,
+		" while "+wording.ListWithVerb(down.names(), "was", "were")+" down"+wording.If(mayRun, " or unreachable"))
 }
 
 // isFinalShutdown reports whether the outage o is only the stop of the cluster, on request, with

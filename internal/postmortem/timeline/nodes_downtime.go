@@ -546,8 +546,8 @@ func (ns *nodeStates) handlePeerDead(died message, observer, peer *nodeHistory) 
 	hasPeerSurvived := back >= 0 && returns[back].Peer == died.Peer
 	if !hasPeerSurvived || !ns.hasLostMostPeers(observer, died.Time) {
 		if d := peer.beginDowntime(at, cause); d.From == at && d.Cause == Crashed {
-			timeouts := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], at-second, died.Time+briefDowntime)
-			d.mayHaveHung = len(timeouts) > 0 && timeouts[0].Time > died.Time
+			lost := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], at-second, died.Time+briefDowntime)
+			d.mayHaveHung = len(lost) > 0 && lost[0].Time > died.Time
 		}
 		return
 	}

@@ -459,13 +459,15 @@ func (pa *partitionAnalyzer) appendBackoffInterval(wave message, leaderships []l
 	// If one of the nodes that refused the append is down, appends may have succeeded until the last of
 	// them failed. That node may run again without storing records, for example while it waits for a
 	// metadata quorum, or because it has lost the log-server role.
-	isAnyDown := slices.ContainsFunc(wave.Nodes, func(id cluster.NodeID) bool { return pa.node(id).isDown(wave.Time, 0) })
+	isAnyDown := false
 	for _, id := range wave.Nodes {
-		if d := pa.node(id).lastDowntime(wave.Time); d != nil && isAnyDown {
-			span.From = max(span.From, d.From)
+		if d := pa.node(id).lastDowntime(wave.Time); d != nil {
+			span.From, isAnyDown = max(span.From, d.From), isAnyDown || d.end() > wave.Time
 		}
 	}
-	span.From = cmp.Or(span.From, wave.Time-firstAppendWaveTimeout)
+	if !isAnyDown {
+		span.From = wave.Time - firstAppendWaveTimeout
+	}
 	if others := startingBetween(leaderships, span.From+1, span.end()); len(others) > 0 {
 		span.To = others[0].From
 		span.AtLeast = false
