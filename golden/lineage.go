@@ -30,7 +30,7 @@ type lineage struct {
 // Call Add for each capture from the oldest to the newest, and before ApplyFilter. It ignores a
 // capture that has no date, or is older than the last one added to its series. An error means that
 // the source positions of the changes could not be read.
-func (l *Lineages) Add(c *Comparison) (err error) {
+func (l *Lineages) Add(c *Comparison) error {
 	name, isDated := parseDatedName(c.Capture)
 	if !isDated || c.Difference == nil {
 		return nil
@@ -58,6 +58,11 @@ func (l *Lineages) Add(c *Comparison) (err error) {
 			c.sincePrevious = d.Difference
 		}
 	}
+	return c.applyLineage()
+}
+
+// applyLineage updates c to report what Lineages.Add has recorded in c.rolledBack and c.sincePrevious.
+func (c *Comparison) applyLineage() (err error) {
 	if !c.IsNewReport && (c.rolledBack != nil || c.sincePrevious != nil) {
 		c.Difference, err = c.against(c.Accepted)
 		c.decideState()

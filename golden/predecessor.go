@@ -43,19 +43,24 @@ func (index clusterIndex) add(name string, content []byte, g *Golden) {
 	index[key] = append(index[key], knownFile{date, g.Versions, content})
 }
 
-// NewReport returns the current report for Batch.CompareWithPredecessor, without the result of its
-// check, so that a caller can keep many. It returns nil if the capture has a golden file, or has no
-// cluster fingerprint, as is the case for a rebuilt cluster.
+// NewReport returns the current report for Batch.CompareWithPredecessor. It returns nil if d is nil, or
+// if the capture has a golden file, or has no cluster fingerprint, as is the case for a rebuilt cluster.
 func (d *Difference) NewReport() *Golden {
-	if !d.IsNewReport || d.Current.Stamp().Fingerprint == "" {
+	if d == nil || !d.IsNewReport || d.Current.Stamp().Fingerprint == "" {
 		return nil
 	}
-	if result := d.Current.result; result != nil {
-		for _, document := range result.Snapshot.Documents {
-			document.Source.Unload() // positions in the report would keep the file, or its whole archive, in memory
-		}
+	return d.Current
+}
+
+// HasPredecessor reports whether CompareWithPredecessor needs the whole report current, which may be nil
+// or unloaded (see Batch.Unload). If it does not, that method accepts an unloaded report too.
+func (b *Batch) HasPredecessor(current *Golden, r Redactions) bool {
+	if current == nil {
+		return false
 	}
-	return d.Current.clone()
+	b.indexStore(r)
+	predecessor, _ := findPredecessor(current, b.byCluster[clusterKeyOf(current)])
+	return predecessor != nil
 }
 
 // CompareWithPredecessor looks for harm that a new report does not show by itself. current is the
@@ -65,9 +70,10 @@ func (d *Difference) NewReport() *Golden {
 //
 // It returns the reasons for consent that Difference.ConsentReasons lacks, each of which names a golden
 // file. since is the difference from the predecessor, without the findings that current shows by
-// itself. It is nil unless that difference needs consent. It needs none if an accepted golden file with
-// the same metadata versions as current already has that harm. An unreadable golden file is a reason too,
-// because it may be the predecessor.
+// itself. Of the two reports, it keeps only Accepted.Capture, so that a caller can keep many. It is nil
+// unless that difference needs consent. It needs none if an accepted golden file with the same metadata
+// versions as current already has that harm. An unreadable golden file is a reason too, because it may
+// be the predecessor.
 func (b *Batch) CompareWithPredecessor(
 	current *Golden, r Redactions, displayPath func(name string) string,
 ) (since *Difference, reasons []string) {
@@ -80,6 +86,7 @@ func (b *Batch) CompareWithPredecessor(
 		source := " (compared with " + escape.Sanitize(displayPath(predecessor.name)) + ")"
 		reasons = lists.Map(since.hiddenHarm(), func(reason string) string { return reason + source })
 		since.Findings = lists.Filter(since.Findings, func(c statediff.FindingChange) bool { return c.IsHidden() || c.IsGone() })
+		since.Accepted, since.Current = &Golden{Capture: predecessor.name}, nil
 		return since, reasons
 	}
 	if b.unreadable != "" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/golden/goldentest"
 	"restate-lint/internal/testing/testpath"
 )
@@ -18,12 +19,23 @@ import (
 // pathVariable is the environment variable that has the path for TestRun_AsChildProcess.
 const pathVariable = "GOLDENTEST_PATH"
 
+// changeVariable makes TestRun_AsChildProcess get another report from the second check of a capture.
+const changeVariable = "GOLDENTEST_CHANGE"
+
 // The other tests run this one in a child process, where it can fail and has its own flags.
 func TestRun_AsChildProcess(t *testing.T) {
 	if os.Getenv(pathVariable) == "" {
 		t.Skip("runs only as a child process")
 	}
-	goldentest.Run(t, os.Getenv(pathVariable))
+	var options goldentest.Options
+	if checks := 0; os.Getenv(changeVariable) != "" {
+		options.Rules = []*lint.Rule{{ID: "custom-changed", Severity: lint.Note, Run: func(pass *lint.Pass) {
+			if checks++; checks > 2 { // both captures of the checkout have had their first check
+				pass.Report(lint.Finding{Title: "changed"})
+			}
+		}}}
+	}
+	options.Run(t, os.Getenv(pathVariable))
 }
 
 // A checkout is a temporary directory with the captures prod and staging, of two clusters, and
@@ -112,6 +124,7 @@ func TestRun_RefusedUpdateChangesNoFile(t *testing.T) {
 		wantReason     string
 	}{
 		{"in CI", inside, func(c *checkout) { c.env = []string{"CI=true"} }, "does not write golden files in CI"},
+		{"a report changes during the run", inside, func(c *checkout) { c.env = []string{changeVariable + "=1"} }, "changed during this run"},
 		{"a capture was renamed", inside, func(c *checkout) {
 			c.must(os.Rename(c.capture("prod"), c.capture("eu")))
 		}, "mv goldens"},

@@ -2,18 +2,20 @@ package linter
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/golden"
 	"restate-lint/golden/checkreport"
 	"restate-lint/golden/lookup"
-	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/load"
 )
 
 // A GoldenRun compares the captures of one search with their golden files, for the golden commands
 // and for package goldentest. For each capture, in the order of the search, pass its entry to Add.
-// Then call Finish. Accept returns the golden files that accepting the reports would write.
+// Then call Finish. To accept reports, pass their entries to Rebase and Queue, in the same order. After
+// Finish, QueuedFiles returns the golden files that r.Batch would write.
 type GoldenRun struct {
 	Search     *lookup.Search
 	Redactions golden.Redactions
@@ -21,7 +23,7 @@ type GoldenRun struct {
 	Batch *golden.Batch
 
 	// The next fields sum up what stands in the way of accepting the captures that were passed to
-	// Accept or Rebase.
+	// Rebase.
 
 	// NeedsConsent is true if some report has a reason for consent. HasOtherCluster is true if some
 	// capture comes from a different cluster than its golden file.
@@ -36,6 +38,12 @@ type GoldenRun struct {
 
 	entries  []*checkreport.Entry
 	lineages golden.Lineages
+	queued   []PlannedFile // not yet compared with their predecessors
+	// captures has the capture of each entry, and linter is the argument of Finish. Reload needs both.
+	captures map[*checkreport.Entry]load.CaptureRef
+	linter   *Linter
+	// reloaded is the capture that Reload has checked last. Its archive stays open for the next one.
+	reloaded load.CaptureRef
 }
 
 // A GoldenResult is what a GoldenRun has found out about all its captures together.
@@ -69,7 +77,8 @@ type PlannedFile struct {
 // redactions of the store are invalid or cannot be read.
 func NewGoldenRun(search *lookup.Search) (*GoldenRun, error) {
 	redactions, err := search.Store.ReadRedactions()
-	return &GoldenRun{Search: search, Redactions: redactions, Batch: search.Store.NewBatch()}, err
+	captures := make(map[*checkreport.Entry]load.CaptureRef)
+	return &GoldenRun{Search: search, Redactions: redactions, Batch: search.Store.NewBatch(), captures: captures}, err
 }
 
 // Compare returns the entry for a result of l.LintCapture. It may be called concurrently. An error means
@@ -79,17 +88,18 @@ func (r *GoldenRun) Compare(l *Linter, result *diagnosis.Result) (*checkreport.E
 	return checkreport.NewEntry(c, result, l.ConfigOf(string(result.Name)).File, r.Redactions), err
 }
 
-// Add records the entry of the next capture, and updates it with the comparison with the previous
-// capture of its dated series (see golden.Lineages.Add). Afterwards the caller may drop the parts of
-// e.Difference that it no longer needs, to save memory.
-func (r *GoldenRun) Add(e *checkreport.Entry) error {
-	r.entries = append(r.entries, e)
+// Add records the next capture with its entry, and updates the entry with the comparison with the
+// previous capture of its dated series (see golden.Lineages.Add). To save memory, the caller may then
+// release the capture, and drop or unload e.Difference (see golden.Batch.Unload).
+func (r *GoldenRun) Add(capture load.CaptureRef, e *checkreport.Entry) error {
+	r.entries, r.captures[e] = append(r.entries, e), capture
 	return r.lineages.Add(e.Comparison)
 }
 
 // Finish returns the result for all added entries, whose captures l has checked. Call it before any
 // golden file is written. rerun is as for lookup.Search.FindRemedy.
 func (r *GoldenRun) Finish(l *Linter, rerun func(option, path string) string) (result GoldenResult) {
+	r.linter = l
 	for _, c := range r.Search.FailedCaptures(checkreport.Comparisons(r.entries)) {
 		result.Absent = append(result.Absent, &checkreport.Entry{Comparison: c})
 	}
@@ -106,60 +116,83 @@ func (r *GoldenRun) Finish(l *Linter, rerun func(option, path string) string) (r
 	return result
 }
 
-// Accept queues the reports of captures in r.Batch, as if they were accepted one after the other, and
-// returns the files that it has queued, in that order. It also queues a report that needs consent, so
-// that the caller can show everything that consent would accept before it writes r.Batch.
-//
-// The function each must pass the entries to visit in the order of the search, and return the errors
-// of visit. It may produce the entries as it goes, but Finish must have been called when it returns.
-// Accept rebases each entry (see Rebase), and passes it to isWanted, whose result says whether to
-// queue it. Accept then drops both reports from the entry, so that only one capture is in memory.
-func (r *GoldenRun) Accept(
-	each func(visit func(*checkreport.Entry) error) error, isWanted func(*checkreport.Entry) bool,
-) ([]PlannedFile, error) {
-	var plans []func() PlannedFile
-	err := each(func(e *checkreport.Entry) error {
-		if err := r.Rebase(e); err != nil {
-			return err
-		}
-		if isWanted(e) && e.CanAccept() && r.Batch.Add(e.Difference) {
-			plans = append(plans, r.plan(e))
-		}
-		if e.Difference != nil {
-			e.Difference = new(*e.Difference) // r.Batch may still need the reports
-			e.Accepted, e.Current = nil, nil
-		}
+// Reload restores e by checking its capture again, if e is unloaded. That works for a pipe too, whose
+// content package load keeps. The error wraps golden.ErrChanged if the capture now gives another
+// report, or none. Call it after Finish.
+func (r *GoldenRun) Reload(e *checkreport.Entry) error {
+	if !e.IsUnloaded() {
 		return nil
-	})
-	if err != nil {
-		return nil, err
 	}
-	return lists.Map(plans, func(complete func() PlannedFile) PlannedFile { return complete() }), nil
+	capture := r.captures[e]
+	capture.Retain()
+	r.reloaded.Release()
+	r.reloaded = capture
+	result, err := r.linter.LintCapture(capture)
+	if err != nil {
+		return fmt.Errorf("%s: %w", e.Name(), golden.ErrChanged)
+	}
+	again, err := r.linter.CompareWithGolden(result, r.Search.Store, r.Redactions)
+	if err := cmp.Or(e.Reload(again), err); err != nil {
+		return fmt.Errorf("%s: %w", e.Name(), err)
+	}
+	return nil
+}
+
+// Queue adds the report of e to r.Batch, if it needs a new golden file. e must have been rebased, and
+// must be one that can be accepted. Queue also takes a report that needs consent, so that the caller can
+// show everything that consent would accept before it writes r.Batch.
+//
+// Only the content of the file stays in memory, so the caller must be done with e.Difference.
+func (r *GoldenRun) Queue(e *checkreport.Entry) {
+	if r.Batch.Add(e.Difference) {
+		r.queued = append(r.queued, PlannedFile{Entry: e, Reasons: e.ConsentReasons()})
+	}
+	if e.NewReport() != nil {
+		r.Batch.Unload(e.Comparison)
+	} else {
+		e.Difference = nil
+	}
+}
+
+// QueuedFiles returns the files that Queue has added to r.Batch, in that order. It checks each capture
+// again that has a predecessor, and returns the errors of Reload. Call it once, after Finish and after
+// all reports are queued, because the name of a predecessor may sort later.
+func (r *GoldenRun) QueuedFiles() ([]PlannedFile, error) {
+	for i, file := range r.queued {
+		if r.Batch.HasPredecessor(file.NewReport(), r.Redactions) {
+			if err := r.Reload(file.Entry); err != nil {
+				return nil, err
+			}
+		}
+		r.queued[i] = r.withPredecessor(file)
+		file.Difference = nil
+	}
+	return r.queued, nil
 }
 
 // Preview returns the file that accepting e would write, without queuing it. Call it after Finish, with
 // an entry that was rebased.
-func (r *GoldenRun) Preview(e *checkreport.Entry) PlannedFile { return r.plan(e)() }
+func (r *GoldenRun) Preview(e *checkreport.Entry) PlannedFile {
+	return r.withPredecessor(PlannedFile{Entry: e, Reasons: e.ConsentReasons()})
+}
 
-// plan returns a function that compares the report of e with its predecessor, and returns its file.
-// That comparison must wait until all reports are queued, because the name of the predecessor may sort
-// later. It must also follow Finish, because the files that it reads must not count as a match of a
-// redaction.
-func (r *GoldenRun) plan(e *checkreport.Entry) func() PlannedFile {
-	report, ownReasons := e.NewReport(), e.ConsentReasons()
-	return func() PlannedFile {
-		since, reasons := r.Batch.CompareWithPredecessor(report, r.Redactions, r.Search.DisplayPath)
-		r.NeedsConsent = r.NeedsConsent || len(reasons) > 0
-		return PlannedFile{e, append(reasons, ownReasons...), since}
-	}
+// withPredecessor returns file with the result of comparing its report with its predecessor. That must
+// follow Finish, because the files that it reads must not count as a match of a redaction.
+func (r *GoldenRun) withPredecessor(file PlannedFile) PlannedFile {
+	since, reasons := r.Batch.CompareWithPredecessor(file.NewReport(), r.Redactions, r.Search.DisplayPath)
+	r.NeedsConsent = r.NeedsConsent || len(reasons) > 0
+	return PlannedFile{file.Entry, append(reasons, file.Reasons...), since}
 }
 
 // Rebase replaces e.Difference with the difference from the golden files as they would be if r.Batch
 // were already written (see golden.Batch.Rebase), and records in r what stands in the way of accepting
-// it. It ignores an entry that cannot be accepted, or whose reports were dropped.
+// it. It ignores an entry that cannot be accepted, or whose reports were dropped. It reloads e first.
 func (r *GoldenRun) Rebase(e *checkreport.Entry) error {
 	if !e.CanAccept() || e.Current == nil {
 		return nil
+	}
+	if err := r.Reload(e); err != nil {
+		return err
 	}
 	d, err := r.Batch.Rebase(e.Difference)
 	if err != nil {
