@@ -169,3 +169,18 @@ const settingsDocument = "restate.toml"
 func NodeSubject(node *snapshots.Node) Subject {
 	return Subject{Node: new(node.ID), NodeName: node.Name}
 }
+
+// Clone returns s with ids of its own. A rule may have pointed them into the parsed metadata, all of
+// which s then keeps in memory.
+func (s *Subject) Clone() Subject {
+	c := *s
+	c.Log, c.Segment, c.Node, c.Partition = cloneID(s.Log), cloneID(s.Segment), cloneID(s.Node), cloneID(s.Partition)
+	return c
+}
+
+func cloneID[ID any](id *ID) *ID {
+	if id == nil {
+		return nil
+	}
+	return new(*id)
+}
