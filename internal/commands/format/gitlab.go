@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/text/escape"
 )
 
 // gitlabFormat writes a GitLab code quality report, which is a list of issues. GitLab compares that
@@ -81,5 +80,5 @@ func writeGitLab(w io.Writer, _ Options, issues []gitlabIssue, _ *report.Tally) 
 	slices.SortStableFunc(issues, func(a, b gitlabIssue) int {
 		return slices.Index(gitlabSeverities, b.Severity) - slices.Index(gitlabSeverities, a.Severity)
 	})
-	return escape.EncodeJSON(w, issues)
+	return encodeJSONWithList(w, []any{}, "[", issues)
 }

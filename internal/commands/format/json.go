@@ -1,6 +1,9 @@
 package format
 
 import (
+	"bufio"
+	"cmp"
+	"fmt"
 	"io"
 	"strings"
 
@@ -9,6 +12,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -80,6 +84,24 @@ func (p *jsonPrinter) finish(total *report.Tally) error {
 	}
 	_, err = io.WriteString(p.w, before+tail+"\n")
 	return err
+}
+
+// encodeJSONWithList writes what escape.EncodeJSON would write for frame if the given items were in one
+// of its lists, but never holds the whole text in memory. That list must be empty in frame. listStart is
+// the beginning of its line, with the indentation and the opening bracket.
+func encodeJSONWithList[T any](w io.Writer, frame any, listStart string, items []T) error {
+	empty, err := escape.MarshalJSON(frame, "", "  ")
+	head, tail, _ := strings.Cut(string(empty), listStart)
+	indent := strings.TrimSuffix(listStart, strings.TrimLeft(listStart, " "))
+	buffered := bufio.NewWriter(w)
+	fmt.Fprint(buffered, head, listStart) // Flush returns any error
+	for i, item := range items {
+		text, itemErr := escape.MarshalJSON(item, indent+"  ", "  ")
+		fmt.Fprintf(buffered, "%s\n%s  %s", wording.If(i > 0, ","), indent, text)
+		err = cmp.Or(err, itemErr)
+	}
+	fmt.Fprint(buffered, wording.If(len(items) > 0, "\n"+indent), tail, "\n")
+	return cmp.Or(err, buffered.Flush())
 }
 
 // A Report holds the results of one run on any number of captures.
