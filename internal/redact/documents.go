@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -50,8 +51,13 @@ func padToSizeOf(original, redacted []byte) []byte {
 }
 
 // redactJSONStream redacts a sequence of JSON documents. Damaged parts stay damaged, but lose their
-// content.
+// content. Other text, such as a prompt, becomes the word "text", which evidence.FirstStrayLine accepts.
 func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
+	if !documentStartPattern().Match(trimStart(content)) { // the parser masks only such a transcript
+		if masked := pasted.Mask(content); masked != nil {
+			content = masked
+		}
+	}
 	clean := blankControlCharacters(content)
 	for rest := trimStart(content); len(rest) > 0 && r.chargeWork(workPerRecord); rest = trimStart(rest) {
 		decoder := json.NewDecoder(bytes.NewReader(clean[len(clean)-len(rest):]))
@@ -64,7 +70,7 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 			value := gjson.ParseBytes(rest[:decoder.InputOffset()])
 			out = append(r.redactJSON(out, value, loadAllowlist().fields, denyAll), '\n')
 			rest = rest[decoder.InputOffset():]
-		case rest[0] == '{' || rest[0] == '[':
+		case documentStartPattern().Match(rest):
 			out, rest = r.redactDamagedJSON(out, rest)
 		default:
 			out = append(out, "text\n"...)
@@ -78,8 +84,13 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 	return out
 }
 
-// pastedValuePattern matches the line on which a document or a query result begins after other text.
-var pastedValuePattern = text.LazyRegexp(`\n[ \t]*(?:\[\s*)?\{`)
+// documentStartPattern matches the beginning of a document or a query result, even if that is cut off,
+// but not a prompt or a timestamp in brackets.
+var documentStartPattern = text.LazyRegexp(`^(?:\{|\[\s*(?:\{|$))`)
+
+// pastedValuePattern finds where a document or a query result begins after other text: on a new line,
+// or directly behind a prompt.
+var pastedValuePattern = text.LazyRegexp(`\n[ \t]*(?:\[\s*)?\{|(?:\[\s*)?\{\s*"`)
 
 // blankControlCharacters returns a copy of content with a space for each control character in a JSON
 // string. The parser of captures reads such a string, and package json does not.

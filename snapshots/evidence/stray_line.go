@@ -10,10 +10,13 @@ import (
 
 // closingLinePattern matches the lines that restatectl, kubectl, ssh, ECS Exec, a shell and script
 // print at their end, also after a success.
+//
+// It also matches what stands for such a line in a redacted copy: the word "text" or, from version
+// 0.17.0, the bracket of a prompt. A copy marks a real error separately, with a cut-off table.
 var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+)*|` +
 	`pod "[^"]*" deleted(?: from \S+ namespace)?|Session ended, resume using .*|` +
 	`(?:Shared c|C)onnection to \S+ closed\.|Killed by signal 1\.|` +
-	`Cannot perform start session: EOF|Exiting session with sessionId: \S+|exit|logout|Script done on .*)$`)
+	`Cannot perform start session: EOF|Exiting session with sessionId: \S+|exit|logout|Script done on .*|text|\[)$`)
 
 // lastPromptPattern matches the last prompt of any shell, by the character in which it ends.
 var lastPromptPattern = text.LazyRegexp(`^(?:[^<:]|:\S)*[$#%>❯➜](?: ?exit)?$`)
