@@ -189,6 +189,16 @@ func TestFind_WhatCountsAsAFailedExport(t *testing.T) {
 		"sibling, a report":  {fileTree{"c/b/export.json": sortedReport("")}, false},
 		"no sibling":         {fileTree{"c/b/c/export.json": "{}", "c/export.json": "{}"}, false},
 
+		"sibling, long object": {fileTree{"c/b/export.json": `{"items":[` + beyondHead(`{"message":"a"},`) + `{}]}`}, false},
+		"sibling, long array":  {fileTree{"c/b/export.json": "\ufeff[" + beyondHead(`{"Id":"a"},`) + "{}]\r\n"}, false},
+		"sibling, cut off":     {fileTree{"c/b/export.json": "[" + beyondHead(`{"Id":"a"},`)}, true},
+		"sibling, retries":     {fileTree{"c/b/export.json": beyondHead(`{"level":"warn"}` + "\n")}, true},
+		"sibling, long error":  {fileTree{"c/b/export.json": `{"stackTrace":[` + beyondHead(`"at a",`) + `""]}`}, true},
+		"sibling, error output": {
+			fileTree{"c/b/export.json": `{"StandardErrorContent":"` + beyondHead("no ") + `"}`}, true,
+		},
+		"sibling, empty etcd": {fileTree{"c/b/export.json": `{"header":{"cluster_id":1,"revision":3}}`}, true},
+
 		"key in etcd":            {fileTree{"c/b/out.txt": reply("nodes_config")}, true},
 		"key with a prefix of 1": {fileTree{"c/b/out.txt": reply("/partition_table")}, true},
 		"key with a prefix of 2": {fileTree{"c/b/out.txt": reply("a/pp_epoch_1")}, true},

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"restate-lint/snapshots/archives"
@@ -224,6 +226,19 @@ func isFailedOutput(name string, head []byte) bool {
 	content := bytes.TrimSpace(head)
 	return len(content) == 0 || string(content) == "null" || prosePattern().Match(content) && !json.Valid(content)
 }
+
+// isDataInJSON reports whether content is one JSON value that cannot be an error message: it is too
+// long for a plain one, and has no top-level field for a stack trace or the error output of a command.
+// JSON lines do not count, because etcdctl logs its retries in that form.
+func isDataInJSON(content []byte) bool {
+	const maxErrorSize = 2 << 10
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(content, &fields) // an array has no fields
+	hasError := slices.ContainsFunc(slices.Collect(maps.Keys(fields)), errorFieldPattern().MatchString)
+	return len(content) > maxErrorSize && !hasError && json.Valid(content)
+}
+
+var errorFieldPattern = text.LazyRegexp(`(?i)error|stderr|exception|trace$|^(?:message|msg)$`)
 
 // prosePattern matches the beginning of prose, colored text or HTML. Neither a comment in JSON nor the
 // markup of a template begins in this way.

@@ -443,11 +443,16 @@ func (s *search) hasProse(f *file) bool {
 
 // isNamedLikeExport reports whether f, which belongs to no capture, has the same file name as an
 // export in a sibling folder, such as staging/etcd.json beside prod/etcd.json. f then counts as a failed
-// export, unless it is a report of restate-lint, which is often named after its capture.
+// export, unless it is a report of restate-lint, which is often named after its capture, or the data
+// of another program, such as k8s/nodes.json beside restate/nodes.json.
 func (s *search) isNamedLikeExport(f *file) bool {
 	mayBeExport := path.Ext(f.path) == ".json" && (f.role == roleOther || f.role == roleOutput)
-	return mayBeExport && s.exportNames[nameAmongSiblings(f.path)] &&
-		!documents.IsOwnOutput(text.NewSource(s.root.fsys, f.path).Head(evidence.MaxTextSize))
+	if !mayBeExport || !s.exportNames[nameAmongSiblings(f.path)] {
+		return false
+	}
+	content := text.NewSource(s.root.fsys, f.path).Head(evidence.MaxTextSize)
+	isOtherData := f.role == roleOther && isDataInJSON(content)
+	return !isOtherData && !documents.IsOwnOutput(content)
 }
 
 // nameAmongSiblings returns the path of a file without its last folder, and without its date, unless
