@@ -1,7 +1,10 @@
 package commands_test
 
 import (
+	stdcmp "cmp"
+	"encoding/binary"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,20 +25,6 @@ func callServerLog(t *testing.T, content []byte) (work, problem string) {
 	addFile(t, filepath.Join(work, "server.log"), content)
 	_, problem, _ = callScript(t, `within() { shift; "$@"; }; work=.`, "cd '"+work+"' && server_log server.log", "")
 	return work, problem
-}
-
-func TestCaptureScript_LeavesOutLogWithoutOd(t *testing.T) {
-	t.Parallel()
-	work := t.TempDir()
-	addFile(t, filepath.Join(work, "server.log"), gzipOf([]byte("hidden\n")))
-	const setup = `within() { shift; "$@"; }; od() { return 127; }; work=.`
-	_, problem, _ := callScript(t, setup, "cd '"+work+"' && server_log server.log", "")
-	if _, err := os.Stat(filepath.Join(work, "capture/logs/server.log")); err == nil {
-		t.Error("the file is in the capture")
-	}
-	if want := "install od"; !strings.Contains(problem, want) {
-		t.Errorf("the script reports %q, want %q", problem, want)
-	}
 }
 
 // The script empties lines twice here: where it cuts the file, and after the planted secret.
@@ -98,21 +87,72 @@ func TestCapture_RefusesCompressedLog(t *testing.T) {
 }
 
 // Only the script sees the content of a file on another machine.
-func TestCaptureScript_LeavesOutLogThatItCannotMask(t *testing.T) {
+func TestCaptureScript_CopiesOnlyLogThatItCanMask(t *testing.T) {
 	t.Parallel()
-	for name, content := range map[string]string{
-		"gzip": string(gzipOf([]byte("hidden\n"))), "xz": "\xfd7zXZ\x00\x00", "UTF-16": "\xff\xfeh\x00i\x00",
+	const notText, notRegular = "pass the log as plain text", "not a regular file"
+	const secret = "ERROR restate_server: cannot reach https://me:hidden@etcd/\n"
+	log := readFile(t, testpath.Captures("server-logs/secrets/token.log")) + secret
+	packed, nuls := string(gzipOf([]byte(log))), strings.Repeat("\x00", 5000)
+	_, script, _ := runCLI(t, nil, "capture")
+	for name, test := range map[string]struct {
+		content string // of the file "saved"
+		setup   string // a command that makes server.log from that file, instead of renaming it
+		why     string // empty if the log is copied
+	}{
+		"plain":                 {content: log},
+		"link to a plain log":   {content: log, setup: "ln -s saved server.log"},
+		"after copytruncate":    {content: nuls + secret + log},
+		"after crashes":         {content: strings.Repeat(log+"IN"+nuls, 9) + secret},
+		"export of the journal": {content: strings.Repeat("MESSAGE\n\x10\x01\x00\x00\x00\x00\x00\x00"+secret, 9)},
+
+		"gzip":                     {content: packed, why: notText},
+		"one line in gzip":         {content: string(gzipOf([]byte(secret))), why: notText},
+		"compressed, with no mark": {content: packed[10:], why: notText},
+		"lzma":                     {content: "\x5d\x00\x00\x80\x00" + packed[10:], why: notText},
+		"gzip after a plain log":   {content: strings.Repeat(log, 50) + packed, why: notText},
+		"UTF-16":                   {content: encodeUTF16(log, binary.LittleEndian), why: notText},
+		"UTF-16LE without a mark":  {content: encodeUTF16(log, binary.LittleEndian)[2:], why: notText},
+		"UTF-16BE without a mark":  {content: encodeUTF16(log, binary.BigEndian)[2:], why: notText},
+		"UTF-16 after UTF-8":       {content: log + encodeUTF16(secret, binary.LittleEndian)[2:], why: notText},
+		"grep is missing":          {content: log, setup: "mv saved server.log && grep() { return 127; }", why: "left out"},
+
+		"named pipe":     {setup: "mkfifo server.log", why: notRegular},
+		"link to a pipe": {setup: "mkfifo pipe && ln -s pipe server.log", why: notRegular},
+		"directory":      {setup: "mkdir server.log", why: notRegular},
 	} {
-		t.Run(name, func(t *testing.T) {
-			work, problem := callServerLog(t, []byte(content))
-			if _, err := os.Stat(filepath.Join(work, "capture/logs/server.log")); err == nil {
-				t.Error("the file is in the capture")
-			}
-			for _, got := range []string{problem, readFile(t, work, "requests")} {
-				if want := "pass the log as plain text"; !strings.Contains(got, want) {
-					t.Errorf("the script reports %q, want %q", got, want)
+		for _, shell := range []string{"dash", "bash", "busybox"} {
+			t.Run(name+"/"+shell, func(t *testing.T) {
+				work := t.TempDir()
+				addFile(t, filepath.Join(work, "saved"), []byte(test.content))
+				command := exec.Command(testpath.RequireTool(t, shell), "-s")
+				applets := ""
+				if shell == "busybox" {
+					command.Args = []string{shell, "sh", "-s"}
+					applets = `for applet in awk grep sed tail tr; do eval "$applet() { busybox $applet \"\$@\"; }"; done`
 				}
-			}
-		})
+				command.Dir = work
+				command.Stdin = strings.NewReader(strings.Join([]string{
+					strings.TrimSuffix(script, "main\n"), `export LC_ALL=C; within() { shift; "$@"; }; work=.`, applets,
+					stdcmp.Or(test.setup, "mv saved server.log"), "server_log server.log",
+				}, "\n"))
+				printed, _ := command.CombinedOutput() // the results follow
+				copied, err := os.ReadFile(filepath.Join(work, "capture/logs/server.log"))
+				if got, want := err == nil, test.why == ""; got != want {
+					t.Fatalf("the file is in the capture: %t, want %t\n%s", got, want, printed)
+				}
+				if strings.Contains(string(copied), "hidden") {
+					t.Error("the copy has the password")
+				}
+				if test.why == "" && !strings.Contains(string(copied), "REDACTED@etcd") {
+					t.Error("the copy lacks the line with the masked password")
+				}
+				if !strings.Contains(string(printed), test.why) {
+					t.Errorf("the script prints %q, want %q", printed, test.why)
+				}
+				if manifest := readFile(t, work, "requests"); strings.Contains(manifest, `"exit": 0`) != (test.why == "") {
+					t.Errorf("the manifest has the wrong exit code: %s", manifest)
+				}
+			})
+		}
 	}
 }
