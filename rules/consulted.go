@@ -29,8 +29,8 @@ var consulted = []struct {
 	}},
 	{documents.LiveConfig, []string{
 		"advertised-address-unreachable", "cluster-not-formed", "log-not-trimmed", "metadata-oversize",
-		"metadata-store-unusable", "node-dead", "replication-drift", "role-state-mismatch",
-		"segment-replication-outdated",
+		"metadata-store-unusable", "no-snapshot-interval", "node-dead", "replication-drift", "role-state-mismatch",
+		"segment-replication-outdated", "settings-differ",
 	}},
 	{documents.ProgressSample, []string{"partition-not-working"}},
 	{evidence.StatusRequest, []string{"replica-not-ready", "trim-gap"}},

@@ -131,6 +131,7 @@ func configLacksInterval(pass *diagnosis.Pass, config *serverconfig.Server) bool
 func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 	workers := pass.Health.Evidence().Durability.Workers
 	destinations := pass.Capture.Live.EnabledSettings(evidence.SettingSnapshotDestination)
+	hasAllSettings := pass.Capture.NodesWithAllSettings()
 	return lists.Filter(destinations, func(destination *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
 		records := pass.Capture.Live.SettingOf(destination.Node, evidence.SettingSnapshotIntervalRecords)
@@ -139,7 +140,7 @@ func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 			return false
 		}
 		if time == nil {
-			return pass.Require(!pass.Capture.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)
+			return pass.Require(hasAllSettings[destination.Node], documents.LiveConfig)
 		}
 		return time.IsDisabled()
 	})

@@ -105,6 +105,27 @@ func (l *LiveState) SettingOf(id cluster.NodeID, key string) *Setting {
 	return lists.FindFirst(l.SettingsOf(key), func(s *Setting) bool { return s.Node == id })
 }
 
+// NodesWithAllSettings returns the set of the nodes that reported their settings, and lost none of
+// those rows. Only on such a node does a missing row mean that the setting has its default. Restate
+// sends the rows in batches of 128, so even an undamaged result can have only some rows of a node.
+func (c *Capture) NodesWithAllSettings() map[cluster.NodeID]bool {
+	nodes := make(map[cluster.NodeID]bool)
+	if c.Live != nil && c.IsFullyCaptured(documents.LiveConfig) {
+		for i := range c.Live.Settings {
+			if id := c.Live.Settings[i].Node; !nodes[id] && !c.LacksRows(documents.LiveConfig, id) {
+				nodes[id] = true
+			}
+		}
+	}
+	for i := range c.Observations {
+		// Without a capture record, it is unknown which query a saved warning of partial results is about.
+		if o := &c.Observations[i]; c.Record == nil && o.document != nil && o.document.Kind == kindWarnings {
+			delete(nodes, o.Target.ID)
+		}
+	}
+	return nodes
+}
+
 // EnabledSettings is like SettingsOf, but omits values that are false or null.
 func (l *LiveState) EnabledSettings(key string) []*Setting {
 	return slices.DeleteFunc(l.SettingsOf(key), (*Setting).IsDisabled)

@@ -8,7 +8,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -163,9 +162,9 @@ func (w workerSettings) haveDifferentEndpoints(destinationOf map[cluster.NodeID]
 	for _, setting := range w.valuesOf(evidence.SettingSnapshotEndpoint) {
 		endpointOf[setting.Node] = strings.ToLower(setting.URLKey())
 	}
-	distinct := make(map[string]bool)
+	distinct, hasAllSettings := make(map[string]bool), w.capture.NodesWithAllSettings()
 	for node, destination := range destinationOf {
-		isKnown := endpointOf[node] != "" || !w.capture.LacksRows(documents.LiveConfig, node)
+		isKnown := endpointOf[node] != "" || hasAllSettings[node]
 		if isKnown && strings.HasPrefix(strings.ToLower(destination), "s3:") {
 			distinct[endpointOf[node]] = true
 		}

@@ -23,8 +23,11 @@ func (m *Model) LongLogs() (ids []cluster.LogID) {
 // IsAutomaticTrimOff reports whether every worker has reported the mode NoTrimming. Model.Mode
 // cannot answer that, because it ignores the workers that have not set a mode.
 func (m *Model) IsAutomaticTrimOff() bool {
-	return len(m.Workers) > 0 && lists.All(m.Workers, func(id cluster.NodeID) bool {
-		mode := m.capture.Live.SettingOf(id, evidence.SettingDurabilityMode)
-		return mode != nil && mode.HasValue(string(NoTrimming))
-	})
+	return len(m.Workers) > 0 && lists.All(m.Workers, m.HasTrimsOff)
+}
+
+// HasTrimsOff reports whether the given worker has reported the mode NoTrimming.
+func (m *Model) HasTrimsOff(id cluster.NodeID) bool {
+	mode := m.capture.Live.SettingOf(id, evidence.SettingDurabilityMode)
+	return mode != nil && mode.HasValue(string(NoTrimming))
 }

@@ -70,15 +70,10 @@ func settingEnabled(setting string) detector {
 	}
 }
 
-// nodesWithoutLiveSettings returns the registered nodes that satisfy include and have no row in the
-// table config.
+// nodesWithoutLiveSettings returns the registered nodes that satisfy include and lack some or all of
+// their rows in the table config.
 func nodesWithoutLiveSettings(capture *evidence.Capture, include func(*snapshots.Node) bool) []*snapshots.Node {
-	reported := make(map[cluster.NodeID]bool)
-	if capture.Live != nil {
-		for i := range capture.Live.Settings {
-			reported[capture.Live.Settings[i].Node] = true
-		}
-	}
+	reported := capture.NodesWithAllSettings()
 	return capture.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
 }
 

@@ -82,8 +82,8 @@ func (e *evaluator) checkEvidence() {
 	})
 }
 
-// unreportedSettings finds the responsive nodes that returned no rows for the SQL table "config",
-// although their release has that table.
+// unreportedSettings finds the responsive nodes whose rows in the SQL table "config" are missing or
+// incomplete, although their release has that table.
 func (e *evaluator) unreportedSettings() (found detection) {
 	wasQueried := e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig)
 	if e.Document(documents.LiveConfig) == nil && !wasQueried {
@@ -93,7 +93,7 @@ func (e *evaluator) unreportedSettings() (found detection) {
 		return n.Release.Has(cluster.NodeTables) && !e.status.IsUnresponsive(n.ID)
 	}
 	if nodes := nodesWithoutLiveSettings(e.Capture, shouldReport); len(nodes) > 0 {
-		found.add(text.Position{}, "%s has no rows of %s", documents.LiveConfig, wording.JoinAnd(nodes))
+		found.add(text.Position{}, "%s lacks rows of %s", documents.LiveConfig, wording.JoinAnd(nodes))
 	}
 	return found
 }

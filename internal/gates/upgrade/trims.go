@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health/durability"
+	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/repair/planner"
 	"restate-lint/analyze/repair/remedies"
@@ -26,7 +27,8 @@ const defaultSnapshotsID = "default-snapshots"
 
 // checkDefaultSnapshots reports an upgrade to next that gives workers a snapshot interval, and so
 // starts automatic trims. That is a blocker if the check command forbids setting an interval,
-// unless the operator has turned the trims off.
+// unless the operator has turned the trims off. If that depends on settings that a worker did not
+// report, the finding has the class Unknown, because an undecided one would not prevent a "go".
 func (e *evaluator) checkDefaultSnapshots(next cluster.Release) {
 	if e.oldest.Has(cluster.DefaultSnapshotInterval) || !next.Has(cluster.DefaultSnapshotInterval) {
 		return
@@ -37,11 +39,17 @@ func (e *evaluator) checkDefaultSnapshots(next cluster.Release) {
 			"by itself, and then trims the logs.",
 		question: "Whether a worker has a snapshot destination and no interval, so that Restate 1.8.2 begins to trim.",
 	}
-	found, isForbidden := e.detectRunningWithoutInterval()
+	found, mayTrim := e.detectRunningWithoutInterval()
 	if len(e.Live.SettingsOf(evidence.SettingSnapshotDestination)) == 0 {
-		found, isForbidden = detectConfigsWithoutInterval(e.Capture)
+		found, mayTrim = detectConfigsWithoutInterval(e.Capture)
 	}
-	if isForbidden {
+	switch mayTrim {
+	case sim.Unknown:
+		h.message += " The capture does not show whether such trims are safe."
+		h.plannedActions = captureAgain
+		e.reportUnknown(upgradeBlockedID, found, h)
+		return
+	case sim.No:
 		h.isBlocker = true
 		h.message += " Now, such trims can break replicas, or crash a node."
 		h.plannedActions = actions.List{actions.EditConfiguration.Described(
@@ -54,33 +62,47 @@ func (e *evaluator) checkDefaultSnapshots(next cluster.Release) {
 }
 
 // detectRunningWithoutInterval finds the running workers with a snapshot destination and no interval.
-// isForbidden is true if they must not begin to trim.
-func (e *evaluator) detectRunningWithoutInterval() (found detection, isForbidden bool) {
+// mayTrim says whether they may get one, with which they begin to trim unless the trims are off.
+func (e *evaluator) detectRunningWithoutInterval() (found detection, mayTrim sim.Tristate) {
 	for _, f := range e.report.checked.Findings {
 		if f.Rule == lint.RuleNoSnapshotInterval {
 			found.add(f.Pos, "%s", f.Observed)
 		}
 	}
 	data := e.status.Evidence().Durability
-	isForbidden = len(found.observed) > 0 && !data.IsAutomaticTrimOff() && !diagnosis.MayTrimAutomatically(e.status)
-	if lacking := data.WorkersLackingDestination(); isForbidden && len(lacking) > 0 {
+	if len(found.observed) == 0 || data.IsAutomaticTrimOff() || diagnosis.MayTrimAutomatically(e.status) {
+		return found, sim.Yes
+	}
+	hasAllSettings := e.NodesWithAllSettings()
+	shown, unshown := lists.Split(data.Workers, func(id cluster.NodeID) bool { return hasAllSettings[id] })
+	lacking := lists.Without(data.WorkersLackingDestination(), unshown)
+	if len(lacking) > 0 {
 		found.observed[0] += "; another destination or none on " + wording.JoinAnd(lacking)
 	}
-	return found, isForbidden
+	isHarmShown := len(lacking) > 0 || data.Destinations != durability.SharedDestination ||
+		planner.ObjectionTo(e.status, actions.Action{Kind: actions.TrimLogs}) != nil
+	if len(unshown) == 0 || isHarmShown && !lists.All(shown, data.HasTrimsOff) {
+		return found, sim.No
+	}
+	found.observed[0] += "; settings of " + wording.JoinAnd(unshown) + " are missing"
+	return found, sim.Unknown
 }
 
 // detectConfigsWithoutInterval is like detectRunningWithoutInterval, for the configuration files.
-func detectConfigsWithoutInterval(capture *evidence.Capture) (found detection, isForbidden bool) {
+func detectConfigsWithoutInterval(capture *evidence.Capture) (found detection, mayTrim sim.Tristate) {
+	mayTrim = sim.Yes
 	for _, c := range capture.Configs {
 		hasInterval := c.Has(evidence.SettingSnapshotIntervalTime) || c.Has(evidence.SettingSnapshotIntervalRecords)
 		if c.Has(evidence.SettingSnapshotDestination) && !hasInterval {
 			found.add(c.Pos(evidence.SettingSnapshotDestination), "%s sets no interval", c.Source.Name)
 			trims := c.FormatValue(evidence.SettingDurabilityMode) != string(durability.NoTrimming)
-			isForbidden = isForbidden || trims && settings.HasPeerWithOtherRepository(capture.Configs, c)
+			if trims && settings.HasPeerWithOtherRepository(capture.Configs, c) {
+				mayTrim = sim.No
+			}
 		}
 	}
 	found.missing = missingSettings(capture)
-	return found, isForbidden
+	return found, mayTrim
 }
 
 // detectZeroInterval finds a snapshot-interval of zero. It means "never" from Restate 1.8.2 on, and

@@ -86,6 +86,43 @@ func TestTrimHazards_Decisions(t *testing.T) {
 	}
 }
 
+// N3 has reported no settings. That is neither a blocker nor a "go".
+func TestDefaultSnapshots_SilentWorker_Decisions(t *testing.T) {
+	silent := given.Capture(func(c *evidence.Capture) {
+		c.Live.Settings = slices.DeleteFunc(c.Live.Settings, func(s evidence.Setting) bool { return s.Node == 3 })
+	})
+	n4Lacks := settingOfN4(evidence.SettingSnapshotDestination, "null")
+	trimOff := snapshotSettings(evidence.SettingDurabilityMode, "none")
+	for _, row := range []struct {
+		name     string
+		fact     given.Fact
+		want     Class
+		observed string // how the observation ends
+	}{
+		{"the others have one destination", nil, Unknown, "; settings of N3 are missing"},
+		{"another worker lacks the destination", n4Lacks, Blocker, "; another destination or none on N4"},
+		{"but the trims of the others are off", given.All(trimOff, n4Lacks), Unknown, "; settings of N3 are missing"},
+		{"the destinations are tied", given.All(settingOfN4(evidence.SettingSnapshotDestination, "s3://other"),
+			given.LacksRole("worker", 2, 5)), Blocker, "on N1 and N4"},
+		{"an older worker could not trim the log", given.All(runs(t, "1.7.14"), given.LongLog), Blocker, "and N5"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			fact := given.All(runs(t, "1.8.1"), replicasReport(evidence.VqueuesFeature), snapshotSettings(), row.fact, silent)
+			report := evaluateGiven(t, fact, "1.8.2", NoFeature)
+			i := slices.IndexFunc(report.Findings, func(f Finding) bool { return f.Gate == defaultSnapshotsID })
+			if i < 0 {
+				t.Fatalf("the findings are %q, want %s", findingIDs(report.Findings), defaultSnapshotsID)
+			}
+			if got := report.Findings[i].Class; got != row.want {
+				t.Errorf("the class is %v, want %v", got, row.want)
+			}
+			if got := report.Findings[i].Observed; !strings.HasSuffix(got, row.observed) {
+				t.Errorf("the observation is %q, want it to end in %q", got, row.observed)
+			}
+		})
+	}
+}
+
 func TestTrimHazards_ReadConfigurationFiles(t *testing.T) {
 	const withDestination = "[worker.snapshots]\ndestination = \"s3://bucket\"\n"
 	for _, row := range []struct {
