@@ -179,9 +179,11 @@ var upgradeHazards = []hazard{
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
 			Do: message.New("A delayed call is a send with a delay, from a service or through the ingress. " +
-				"This query shows whether any are in use, but misses those that are no longer stored."),
-			Command: message.New(`restate sql "SELECT target_service_name, target_handler_name, count(*) ` +
-				`FROM sys_invocation_status WHERE scheduled_at IS NOT NULL GROUP BY 1, 2"`),
+				"Run this query twice: a time that advances shows a sender. " +
+				"The query misses calls that are no longer stored. Even if no time advances, " +
+				"suspend all periodic tasks: one that falls due sends its next call."),
+			Command: message.New(`restate sql "SELECT target_service_name, target_handler_name, count(*), ` +
+				`max(scheduled_at) FROM sys_invocation_status WHERE scheduled_at IS NOT NULL GROUP BY 1, 2"`),
 		}},
 		evidence: "Restate's source code; observed in 5 of 6 upgrades from 1.7.12 to 1.8.1 on an overloaded machine",
 	},

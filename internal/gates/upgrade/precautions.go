@@ -41,8 +41,8 @@ func (e *evaluator) precautions(verdict Readiness) *Precautions {
 		case p.Until != "" && e.report.remainsAffected(fault):
 			p.Reason += " This also applies afterwards, until " + p.Until + "."
 		case fault.LosesWrites && e.report.SaferRelease != "":
-			p.Reason += fmt.Sprintf(" Going through %v first is safer: it avoids #%s. This precaution still applies.",
-				compat.Lookup(fault.Fixed).LatestPatch, fault.Issue)
+			p.Reason += fmt.Sprintf(" Upgrading to %v first is safer: it has the fix. Obey this rule on that route too.",
+				compat.Lookup(fault.Fixed).LatestPatch)
 		}
 		list = append(list, p)
 	}
@@ -100,7 +100,8 @@ func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verd
 
 // againstDelayedCalls is the precaution against the hazard delayedCallsID. The first leader on
 // Restate 1.8 starts a call twice if the call reaches the log between that leader's announcement and
-// the migration. Calls that are already waiting do no harm.
+// the migration. A call that is already waiting is harmless only if its handler sends no new one, as a
+// periodic task does.
 var againstDelayedCalls = knownfaults.Precaution{
 	Rule:   "Do not send delayed calls.",
 	Reason: "One can crash its partition permanently.",

@@ -81,9 +81,25 @@ func (op *operator) upgradeWithDelayedCalls() {
 	if refusal.Verdict != "unknown" || query == nil {
 		productFault("want the answer UNKNOWN, with a query for delayed calls:\n%s", refusal.text)
 	}
-	if rows := op.queryInvocations(query[1]); !strings.Contains(rows, "remind") || strings.Contains(rows, `"schedule"`) {
+	rows := op.queryInvocations(query[1])
+	if !strings.Contains(rows, "remind") || strings.Contains(rows, `"schedule"`) {
 		productFault("want only the handler remind in the result of the query: %s", rows)
 	}
+	lastSent := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+`).FindString
+	time.Sleep(3 * time.Second) // some calls fall due
+	if later := op.queryInvocations(query[1]); lastSent(later) != lastSent(rows) {
+		productFault("want the time to stand still without a sender: first %s, then %s", rows, later)
+	}
+	const oneMore = time.Minute + time.Second/4 // which is due before the last of the others
+	schedule(oneMore, oneMore, time.Second)
+	op.Eventually("see the time of the query advance", func() error {
+		later := op.queryInvocations(query[1])
+		op.logf("first %s, then %s", rows, later)
+		if lastSent(later) <= lastSent(rows) {
+			return fmt.Errorf("first %s, then %s", rows, later)
+		}
+		return nil
+	})
 
 	answer := op.askUpgrade(recording.Clear, "--to", "1.8.1", noDelayedCalls)
 	op.server = installBinary(op.t, "restate-server", "1.8.1")

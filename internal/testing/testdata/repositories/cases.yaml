@@ -262,7 +262,7 @@
 - run: check logs-outgrew-snapshots/with-bucket.tar.gz
   exit: [1]
   json: {'captures.0.health.data_risks.#.partition': [0, 1, 2, 3], 'captures.0.health.data_risks.0.records': null}
-  says: ['snapshot-ahead-of-log', 'First copy the snapshot repository']
+  says: ['snapshot-ahead-of-log', 'First copy the snapshot repository', 'capture,\s+taken\s+with\s+--snapshots']
   never: ['Stop all workers']
 - run: whatif --without N2 logs-outgrew-snapshots/with-bucket.tar.gz
   exit: [1]
