@@ -55,8 +55,7 @@ func addUpgrade(p *page.Page, result *Report) {
 // names of the nodes. Unless ShowAll is set, it leaves out the facts that other lines already
 // state, and the names of the nodes if the report is unlikely to mention a node.
 func addCaptureFacts(p *page.Page, result *Report) {
-	isNameMissing := result.Verdict == VerdictGo && result.isHalfUpgraded() || // these headlines omit the cluster name
-		result.isGoWithheld && !result.checked.Health.NeedsLiveState()
+	isNameMissing := result.Verdict == VerdictGo && result.isHalfUpgraded() // this headline omits the cluster name
 	listsReleases := p.ShowAll || !result.runsOneRelease()
 	if isNameMissing || listsReleases || !result.CapturedAt.IsZero() {
 		header := diagnosis.FormatGateHeader(result.ClusterName, &result.checked.Inventory, result.CapturedAt)
@@ -209,10 +208,9 @@ func upgradeVerdict(result *Report) page.RichText {
 	case result.lacksOnlyLiveState():
 		return page.Join(page.Amber.Span("UNKNOWN"), ": nothing in the metadata blocks ", describeChange(result), ".",
 			wording.If(result.needsSetting, " It needs the setting below."), forbidsNewer)
-	case result.isGoWithheld:
-		return page.Join(page.Amber.Span("UNKNOWN"), ": ", wording.Uncapitalize(result.Findings[0].Title), forbidsNewer)
 	case result.Verdict == VerdictUnknown:
-		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
+		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".",
+			wording.If(result.isGoWithheld, forbidsNewer))
 	}
 	scope := describeScope(result) + wording.If(result.needsSetting, ", but only with the setting below")
 	if result.isHalfUpgraded() {

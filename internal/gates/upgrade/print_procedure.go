@@ -1,6 +1,8 @@
 package upgrade
 
 import (
+	"slices"
+
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
 	"restate-lint/snapshots/base/lists"
@@ -36,7 +38,9 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	if result.preparations != nil && !p.ShowAll {
 		return append(omitted, "the steps", "unchecked items")
 	}
-	p.AddStepsSection("Steps", result.printedSteps())
+	// Without live state, the plan ends before the first restart, and leads to the answer.
+	awaitsGo := result.isGoWithheld && !result.checked.Health.NeedsLiveState()
+	p.AddStepsSection("Steps"+wording.If(awaitsGo, ", for after a GO"), result.printedSteps())
 	p.AddListSection("Afterwards, if you have just upgraded from the previous minor release", result.Reminders)
 	if len(result.RestartLoop) > 0 {
 		omitted = append(omitted, "a restart script")
@@ -44,19 +48,24 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	return omitted
 }
 
-// addReservations adds why an unblocked change gets no "go", and what the operator can check. It
-// leaves out the title that the headline states, and what addLiveStateRequest prints.
+// addReservations adds why an unblocked change gets no "go", what the operator can check, and how to
+// ask again. It leaves out what addLiveStateRequest prints.
 func addReservations(p *page.Page, result *Report) {
-	for i, item := range result.ofClass(Unknown) {
+	for _, item := range result.ofClass(Unknown) {
 		if item.Gate == noLiveStateID {
 			continue
 		}
-		if i > 0 {
-			p.AddLine(page.Amber.Span(item.Title))
-		}
+		p.AddLine(page.Amber.Span(item.Title))
 		for _, step := range item.Steps {
 			p.AddLine(page.Prose(step.Do.String()))
 			p.AddIndented(itemIndent, page.Code.Span(step.Command.String())).NoWrap = true
+		}
+		if item.Gate == delayedCallsID {
+			declared := result.request
+			declared.UsedFeatures = append(slices.Clone(declared.UsedFeatures), NoDelayedCalls)
+			p.AddLine("Once all delayed calls have stopped, ask again:")
+			command := result.askAgain(declared.question(declared.To, declared.RollbackTo))
+			p.AddIndented(itemIndent, page.Code.Span(command)).NoWrap = true
 		}
 	}
 }
@@ -66,7 +75,7 @@ func addReservations(p *page.Page, result *Report) {
 func addLiveStateRequest(p *page.Page, result *Report) {
 	missing := result.checked.Health.MissingLiveState()
 	run := "Run this " + result.checked.CapturePlace() + wording.If(!result.isComplete(), " before any restart") + ":"
-	if result.isGoWithheld && result.checked.Health.NeedsLiveState() { // the headline omits the cluster name
+	if result.isGoWithheld && result.checked.Health.NeedsLiveState() { // the headline may omit the cluster name
 		p.AddLine("The capture", wording.If(result.ClusterName != "", " of "+result.ClusterName.String()),
 			" does not show ", missing, ". ", diagnosis.AssumeHealthyHint, " ", run).Task = diagnosis.LiveStateTask
 	} else {

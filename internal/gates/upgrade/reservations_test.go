@@ -99,7 +99,7 @@ func TestPrintable_ReservationKeepsReportWhole(t *testing.T) {
 	pending := given.All(runs(t, "1.7.12"), replicasReport())
 	for _, row := range []struct {
 		route, known string
-		headline     []string
+		reasons      []string
 	}{
 		{"1.8.2", "1.8.2", []string{"crash", "Stop such calls", "--uses no-delayed-calls", "wait for a release"}},
 		{"1.7.20", "1.7.14", []string{"does not know Restate 1.7.20", "1.7.14", "would get a GO"}},
@@ -107,9 +107,9 @@ func TestPrintable_ReservationKeepsReportWhole(t *testing.T) {
 	} {
 		t.Run(row.route, func(t *testing.T) {
 			withheld, allowed := evaluateGiven(t, pending, row.route), evaluateGiven(t, pending, row.known, NoDelayedCalls)
-			for _, phrase := range row.headline {
-				if got := upgradeVerdict(withheld).String(); !strings.Contains(got, phrase) {
-					t.Errorf("the headline is %q, want %q in it", got, phrase)
+			for _, phrase := range row.reasons {
+				if got := unwrappedText(withheld); !strings.Contains(got, phrase) {
+					t.Errorf("the report lacks %q:\n%s", phrase, got)
 				}
 			}
 			isSameAction := func(a, b actions.Step) bool { return a.Action == b.Action }

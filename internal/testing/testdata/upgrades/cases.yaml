@@ -752,12 +752,17 @@
     'findings.#(class=="unknown")#.gate': [delayed-calls-crash]
     'findings.#(class=="unknown")#.rule': [upgrade-blocked]
     restart_loop: null
-  says: ['\AUNKNOWN: a delayed call', scheduled_at IS NOT NULL, Restart N1]
+  says:
+    - '\AUNKNOWN: .{0,70}\nA delayed call'
+    - 'max\(scheduled_at\)'
+    - 'suspend\s+all\s+periodic\s+tasks'
+    - 'ask again: restate-lint upgrade --to 1.8.1 --uses no-delayed-calls \S*service-sends'
+    - '(?s)\nSteps, for after a GO\n.*Restart N1'
 - run: upgrade --to 1.8.1 --uses none service-sends-delayed-calls.tar.gz
   exit: [3]
 - run: upgrade --to 1.8.1 --uses no-delayed-calls service-sends-delayed-calls.tar.gz
   exit: [0]
-  says: ['migration is complete:\s+Do not send delayed calls']
+  says: ['migration is complete:\s+Do not send delayed calls', '\nSteps\n']
 - run: upgrade --to 1.8.1 --uses no-delayed-calls --all service-sends-delayed-calls.tar.gz
   exit: [0]
   says: ['(?s)in two\s+stages.*Do not send delayed calls\s+during either stage']
