@@ -23,28 +23,32 @@ func nodesOf(entries ...*Node) *NodesConfiguration {
 // metadata store. It is Drained if it is read-only, and also a standby or a draining worker. It is
 // Decommissioned if its storage is disabled or gone, and its worker is not active.
 func TestNodeLifecycle(t *testing.T) {
+	dataRoles, ingressRole := []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker}, []cluster.Role{cluster.RoleHTTPIngress}
 	for name, test := range map[string]struct {
 		node Node
 		want Lifecycle
 	}{
-		"active":          {Node{StorageState: "read-write", WorkerState: "active"}, InService},
-		"lost its data":   {Node{StorageState: "data-loss"}, InService},
-		"draining worker": {Node{StorageState: "read-write", WorkerState: "draining"}, Draining},
-		"disabled worker": {Node{StorageState: "read-write", WorkerState: "disabled"}, Draining},
+		"active":          {Node{Roles: dataRoles, StorageState: "read-write", WorkerState: "active"}, InService},
+		"lost its data":   {Node{Roles: dataRoles, StorageState: "data-loss"}, InService},
+		"draining worker": {Node{Roles: dataRoles, StorageState: "read-write", WorkerState: "draining"}, Draining},
+		"disabled worker": {Node{Roles: dataRoles, StorageState: "read-write", WorkerState: "disabled"}, Draining},
 
-		"read-only":           {Node{StorageState: "read-only"}, Draining},
-		"read-only, draining": {Node{StorageState: "read-only", WorkerState: "draining"}, Drained},
-		"read-only, standby": {
-			Node{StorageState: "read-only", Roles: metadataRole, MetadataServerState: "standby"}, Drained,
-		},
-		"read-only, voting": {
-			Node{StorageState: "read-only", Roles: metadataRole, MetadataServerState: "member"}, Draining,
-		},
+		"read-only":           {Node{Roles: dataRoles, StorageState: "read-only"}, Draining},
+		"read-only, draining": {Node{Roles: dataRoles, StorageState: "read-only", WorkerState: "draining"}, Drained},
+		"read-only, standby":  {Node{Roles: cluster.Roles, StorageState: "read-only", MetadataServerState: "standby"}, Drained},
+		"read-only, voting":   {Node{Roles: cluster.Roles, StorageState: "read-only", MetadataServerState: "member"}, Draining},
 
-		"disabled, active worker": {Node{StorageState: "disabled", WorkerState: "active"}, Draining},
-		"disabled, voting":        {Node{StorageState: "disabled", MetadataServerState: "member"}, Draining},
-		"disabled":                {Node{StorageState: "disabled"}, Decommissioned},
-		"gone, draining":          {Node{StorageState: "gone", WorkerState: "draining"}, Decommissioned},
+		"disabled, active worker": {Node{Roles: dataRoles, StorageState: "disabled", WorkerState: "active"}, Draining},
+		"disabled, voting":        {Node{Roles: cluster.Roles, StorageState: "disabled", MetadataServerState: "member"}, Draining},
+		"disabled":                {Node{Roles: cluster.Roles, StorageState: "disabled", MetadataServerState: "standby"}, Decommissioned},
+		"gone, draining":          {Node{Roles: dataRoles, StorageState: "gone", WorkerState: "draining"}, Decommissioned},
+
+		// Restate keeps the state of a role that the node has dropped.
+		"ingress, formerly read-only and draining": {Node{Roles: ingressRole, StorageState: "read-only", WorkerState: "draining"}, InService},
+		"ingress, formerly disabled":               {Node{Roles: ingressRole, StorageState: "disabled"}, InService},
+		"standby, formerly read-only":              {Node{Roles: metadataRole, StorageState: "read-only", MetadataServerState: "standby"}, InService},
+		"read-only, formerly a draining worker":    {Node{Roles: dataRoles[:1], StorageState: "read-only", WorkerState: "draining"}, Draining},
+		"draining worker, formerly gone":           {Node{Roles: dataRoles[1:], StorageState: "gone", WorkerState: "draining"}, Decommissioned},
 
 		// With an external metadata store, a metadata server has no work left.
 		"only a metadata server":                 {Node{Roles: metadataRole}, InService},

@@ -68,7 +68,8 @@ func FindRestartBans(status *health.Status, advice actions.List) health.RestartB
 // node was running but cut off.
 func (m *model) isDrained(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	return node != nil && (node.StorageState.IsDraining() || node.StorageState.IsRetired()) && !node.IsMetadataMember()
+	return node != nil && node.HasRole(cluster.RoleLogServer) && !node.IsMetadataMember() &&
+		(node.StorageState.IsDraining() || node.StorageState.IsRetired())
 }
 
 // RestartBanOf returns the restart ban that applies until action is done. It leaves

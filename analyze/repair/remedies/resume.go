@@ -90,7 +90,7 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 		return nil
 	}
 	ids = snapshots.NodeIDs(status.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool {
-		return n.StorageState.IsDraining() && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
+		return n.IsLogServerDraining() && status.IsUp(n.ID) &&
 			!status.IsImpaired(n.ID)
 	}))
 	if len(ids) == 0 {

@@ -221,7 +221,7 @@ func (t *triage) classifyDownNode(id cluster.NodeID) {
 	}
 	missing.withData = append(missing.withData, id)
 	switch {
-	case node.StorageState.HoldsNoData():
+	case node.StorageState.HoldsNoData() && node.HasRole(cluster.RoleLogServer):
 		missing.disabled = append(missing.disabled, id)
 	case t.status.NodeAtAddressOf(node) != nil:
 		missing.displaced = append(missing.displaced, id)
