@@ -51,9 +51,9 @@ func (u *UngatedRestart) IsClearCut() bool {
 //
 // It returns nil if the plan needs no such restart. It also returns nil if no exception is possible
 // now: the node is absent or not up, a ban forbids its restart, or some open segment has an
-// absent or disabled member.
+// absent or disabled member. During an outage it returns nil too, because the steps do not ask the gate.
 func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
-	if r.Health.IsAbsent(id) || !r.Health.IsUp(id) || len(r.RestartBansAgainst(id)) > 0 {
+	if r.Health.Service == health.Outage || r.Health.IsAbsent(id) || !r.Health.IsUp(id) || len(r.RestartBansAgainst(id)) > 0 {
 		return nil
 	}
 	if logs, _ := r.Health.OpenOnExcludedNodes(); len(logs) > 0 {
@@ -81,17 +81,10 @@ func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 // refuses it. The restart can be part of the step itself, or become necessary if one of the step's
 // checks fails.
 func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
-	if step.IsUngated || r.returnsRoleInOutage(step, id) {
+	if step.IsUngated {
 		return step.Downtime.AnyNode || slices.Contains(step.Downtime.Nodes, id)
 	}
 	return step.MayNeedUngatedRestarts && slices.Contains(r.Health.Evidence().Durability.Workers, id)
-}
-
-// returnsRoleInOutage reports whether step gives the given member its log-server role back during an
-// outage. The plan does not ask the gate then, but the gate must not contradict the plan.
-func (r *Result) returnsRoleInOutage(step *actions.Step, id cluster.NodeID) bool {
-	return step.Action == actions.AddLogServerRole && r.Health.Service == health.Outage &&
-		lists.HasSorted(r.Health.AwaitingRole, id)
 }
 
 // assessRestart returns the UngatedRestart for restarting the given node as part of steps[i], with
@@ -106,10 +99,6 @@ func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *
 		LeavingNodes: lists.Filter(status.NodesNotAlive(), func(other cluster.NodeID) bool {
 			return !status.IsUp(other) && mayStayDown(other) && planner.MayReturnUnaided(status, steps, other)
 		}),
-	}
-	if r.returnsRoleInOutage(&steps[i], id) { // neither the outage nor a stalled replica will pass by waiting
-		restart.Step.IsUngated, restart.Stalled = true, nil
-		restart.Obstacles = lists.Filter(restart.Obstacles, func(o health.Reason) bool { return o.Ground != health.GroundOutage })
 	}
 	restart.PendingSteps, restart.UnverifiableSteps = planner.StepsBefore(steps, i)
 	return restart

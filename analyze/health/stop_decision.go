@@ -79,6 +79,9 @@ const (
 	// to start again. This is not a RestartBan: the node may be stopped permanently, or be restarted
 	// once the cause is fixed.
 	CannotRestart Obstacle = "cannot-restart"
+	// UnassessedError means that the capture lacks live state, and has an error whose effect on the change
+	// only live state would show. Assuming a healthy cluster does not lift this obstacle.
+	UnassessedError Obstacle = "unassessed-error"
 	// NoLiveState means that nothing in the capture speaks against the change, but that it lacks live
 	// state. See Status.NeedsLiveState.
 	NoLiveState Obstacle = "no-live-state"
@@ -134,7 +137,19 @@ func (st *Status) LeavesServiceUnknown(budget *sim.Budget, loss sim.Loss, ids ..
 // comes from the first row of stopCriteria that applies, and is Yes if none does.
 func (st *Status) Decide(loss sim.Loss, context StopContext) Decision {
 	for first := range st.obstacles(loss, context) {
-		return Decision{Answer: first.Answer, Obstacle: first.Obstacle, Loss: loss, Causes: first.Causes}
+		return first.decision(loss)
+	}
+	return Decision{Answer: Yes, Loss: loss}
+}
+
+// DecideWithDowntime is like Decide, for a change that has no other way than a restart. It accepts the
+// outage of a healthy cluster that has no redundancy, and applies all other criteria. Decision.Loss
+// shows that outage.
+func (st *Status) DecideWithDowntime(loss sim.Loss, context StopContext) Decision {
+	for reason := range st.obstacles(loss, context) {
+		if reason.Obstacle != TooLittleRedundancy {
+			return reason.decision(loss)
+		}
 	}
 	return Decision{Answer: Yes, Loss: loss}
 }
@@ -223,6 +238,11 @@ type Reason struct {
 	// Replicas lists the replicas that cause the reason. Like Nodes, it is set only if they are the
 	// whole cause.
 	Replicas []Replica
+}
+
+// decision returns the Decision on a stop with the given loss, if r is the first reason against it.
+func (r *Reason) decision(loss sim.Loss) Decision {
+	return Decision{Answer: r.Answer, Obstacle: r.Obstacle, Loss: loss, Causes: r.Causes}
 }
 
 // A Ground identifies the kind of a Reason, so that the table waivers can refer to it. It is more

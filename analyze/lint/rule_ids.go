@@ -34,6 +34,8 @@ const (
 	RuleSchemaUnreadable           = "schema-unreadable"
 	RuleSegmentReplicationOutdated = "segment-replication-outdated"
 	RuleSegmentUnderReplicated     = "segment-under-replicated"
+	RuleSettingUnusable            = "setting-unusable"
+	RuleSettingsContradictory      = "settings-contradictory"
 	RuleSinglePointOfFailure       = "single-point-of-failure"
 	RuleSnapshotAheadOfLog         = "snapshot-ahead-of-log"
 	RuleSnapshotUnusable           = "snapshot-unusable"

@@ -19,7 +19,7 @@ var flagValues = map[string]string{
 	"fail-on": "error|warning|note|never", "show": "warning|note|error", "show-suppressed": "", "require-complete": "", "root": "DIR",
 	"require-fault-tolerance": "", "skip-unrelated": "", "steps": "",
 	"without": "NODE,...", "node": "NODE,...", "partition": "ID,...", "since": "TIME", "until": "TIME",
-	"survey": "", "role": "ROLE", "replication": "PROPERTY", "assume-healthy": "",
+	"survey": "", "role": "ROLE,...", "replication": "PROPERTY", "assume-healthy": "",
 	"documents": "", "nodes": "", "logs": "", "partitions": "", "services": "", "log": "ID", "loglet": "ID",
 	"dir": "DIR", "only": "all|new", "allow-new-errors": "", "prune": "",
 	"keep": "KIND,...", "names": "FILE",

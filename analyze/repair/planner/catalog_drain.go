@@ -129,11 +129,12 @@ var drainActions = []definition{
 		effect:   joinsMetadataStore,
 		isDone:   haveJoinedMetadataStore,
 	},
-	// AddMetadataServer applies when the last metadata server is to be removed.
+	// AddMetadataServer applies when all members leave the metadata store. Args.Count new nodes take
+	// their place.
 	{
 		kind: actions.AddMetadataServer, phase: phasePrepareRemoval, starts: newServers,
-		do:           "Start another node with the metadata-server role. The last metadata server cannot be removed.",
-		verification: verifyAdded,
+		do:           "Start {count} new {node|nodes} with the metadata-server role, to take over the metadata store.",
+		verification: "`restatectl status` shows {the|each} new node as Member. " + ifNotStarted,
 
 		effect: confirms,
 	},
@@ -152,6 +153,7 @@ var drainActions = []definition{
 		do:      "Remove {nodes} from the metadata store.",
 		reason:  "A member counts toward the metadata quorum even if it can no longer vote.",
 		command: "restatectl metadata-server remove-node {ids}",
+		summary: "remove {nodes} from the metadata store",
 
 		vary:     varyOtherMembers,
 		requires: requires(hasDrainCommands, metadataIsWritable, drainCanFollow, quorumSurvivesRemoval),
@@ -174,6 +176,7 @@ var drainActions = []definition{
 		kind: actions.DrainLogServer, phase: phaseDrain, isMaintenance: true, changesPlacement: true,
 		do:      "Keep new log segments off {nodes}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+		summary: "keep new log segments off {nodes}",
 
 		vary:     varyDrainLogServer,
 		requires: requires(metadataIsWritable, logServersSuffice),
@@ -186,6 +189,7 @@ var drainActions = []definition{
 		do: "Make {nodes} read-only. Without the log-server role, {it is|they are} still selected for new " +
 			"log segments.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+		summary: "make {nodes} read-only",
 
 		vary:     varyDrainLogServer,
 		requires: requires(metadataIsWritable, logServersSuffice),
@@ -198,6 +202,7 @@ var drainActions = []definition{
 
 		do:      "Move the partitions off {nodes}.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
+		summary: "move the partitions off {nodes}",
 
 		vary: varyDrainWorker,
 		requires: requires(hasDrainCommands, metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt,

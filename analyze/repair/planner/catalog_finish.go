@@ -186,7 +186,7 @@ var finishActions = []definition{
 		readsNewCapture: true,
 	},
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
-	// If Args.Roles has a role, the nodes stay, and only give up that role.
+	// If Args.Roles is not empty, the nodes stay, and only give up those roles.
 	{
 		kind: actions.RecheckRemovable, phase: phaseRemove, isPassive: true, recaptures: true,
 		do:              "Check whether {nodes} can be removed now.",

@@ -119,7 +119,7 @@ func (m *model) nodesExpectedUp() []cluster.NodeID {
 // records, and no earlier step has brought its disk back. Such a node is not expected to run.
 func (m *model) isMarkedEmpty(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	return node != nil && !node.Removed && node.StorageState.HoldsNoData() && !slices.Contains(m.restoredDisks, id)
+	return node != nil && !node.Removed && node.StorageState.IsRetired() && !slices.Contains(m.restoredDisks, id)
 }
 
 // unrepaired returns the action that takes the place of a step whose precondition cannot be
@@ -136,7 +136,7 @@ func (p *precondition) unrepaired(model *model, args message.Args) *actions.Acti
 	// simulated.
 	if p.mayPass || model.hasDone(actions.AwaitStartup) || model.isMakingRoom() || model.budget.IsSpent() {
 		action.Kind = actions.CaptureAgain
-		action.Do = action.Do.Append(message.New("Capture again after the other steps."))
+		action.Do = action.Do.Append(message.New("Capture again once that has changed."))
 	}
 	return action
 }

@@ -227,7 +227,11 @@ func varyDrainLogServer(entry *definition, model *model, args *message.Args) mes
 func varyRoles(entry *definition, _ *model, args *message.Args) message.Message {
 	args.Text = wording.JoinAnd(args.Roles)
 	if entry.kind == actions.RecheckRemovable && len(args.Roles) > 0 {
+		args.Text = wording.Join(args.Roles, ",")
 		entry.do = "Check whether {nodes} can drop the {} role now."
+		if len(args.Roles) > 1 {
+			entry.do = "Check whether {nodes} can drop these roles now."
+		}
 		entry.command = "restate-lint removable --role {} {ids} " + newCapture
 	}
 	return nil

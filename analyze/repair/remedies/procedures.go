@@ -245,12 +245,14 @@ func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
-// ExtendMetadataAddresses returns the action that adds the addresses of the given servers to the
-// setting metadata-client.addresses on each of the given clients, and restarts the clients.
-func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
+// ReplaceMetadataAddresses returns the action that sets metadata-client.addresses on each of the given
+// clients to the addresses of the given servers. Adding addresses would keep those that make a
+// starting node exit: see sim.MetadataAddresses.
+func ReplaceMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
 	action := actions.RestartWithChange.For(message.Nodes(clients...))
 	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(
-		"Add the addresses of {other nodes} to metadata-client.addresses of {nodes}, " +
-			"and restart {that node|those nodes one at a time}.")
+		"Replace metadata-client.addresses of {nodes} with the addresses of {other nodes}. " +
+			"A running node reloads its configuration file. " +
+			"Only if the list is set elsewhere, restart {that node|those nodes one at a time}.")
 	return action
 }

@@ -36,6 +36,7 @@ var obstacleClauses = map[health.Obstacle]string{
 	health.PossibleDataLoss:    "the last copy of some records may go offline",
 	health.MissingEvidence:     "the capture is incomplete",
 	health.CannotRestart:       "a restart would fail",
+	health.UnassessedError:     "only live state shows the effect of an error",
 	health.NoLiveState:         "the capture lacks live state",
 }
 

@@ -21,15 +21,20 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	if manifest == nil {
 		manifest = new(ManifestMatch)
 	}
+	var restarts restartDecision
 	if r.RoleChange != nil {
+		restarts = r.RoleChange.restarts
 		for _, loss := range r.RoleChange.Nodes {
 			nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
 		}
 	}
-	role := "" // precedes the nodes, if the question names one role
+	role := "" // precedes the nodes, if the question names the roles
 	if r.Manifest == nil && r.RoleChange != nil {
-		role = "the " + wording.JoinAnd(r.RoleChange.Nodes[0].Roles) + " role of "
+		roles := r.RoleChange.Nodes[0].Roles
+		role = "the " + wording.JoinAnd(roles) + wording.Plural(len(roles), " role of ", " roles of ")
 	}
+	downtime := wording.If(len(restarts.withDowntime) > 0,
+		" The restart of "+wording.JoinOr(restarts.withDowntime)+" causes downtime, for lack of redundancy.")
 	// A change that takes no node and no role may be the one that repairs the cluster, so its health
 	// is no obstacle.
 	removesNodes := len(r.Nodes) > 0
@@ -45,8 +50,8 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.No, subject + " already absent, but still referenced."
 	case len(r.RestartBans) > 0:
 		return health.No, "do not change any node while a restart is forbidden."
-	case r.RoleChange != nil && r.RoleChange.awaitsRepair:
-		return health.No, "do not restart a node to change its roles before the cluster is repaired."
+	case restarts.isRefused():
+		return health.No, r.describeRestart(&restarts)
 	case len(nodes[RemovalBlocked]) > 0:
 		return health.No, "the cluster still depends on " + role + r.nameServers(nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
@@ -63,17 +68,35 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 		return health.Undecided, "the manifest does not show what would become of every node."
 	case removesNodes && r.Status.Inconclusive, unchecked != nil:
 		return health.Undecided, "the capture is incomplete."
+	case restarts.Answer == health.Undecided:
+		return health.Undecided, r.describeRestart(&restarts)
 	case r.lacksOnlyLiveState:
 		return health.Undecided, "nothing in the metadata blocks the change."
 	case !removesNodes && len(r.Undecided) > 0:
 		return health.Undecided, "a part of the cluster was not checked."
 	case r.Manifest == nil && r.RoleChange != nil:
-		return health.Yes, "nothing depends on " + role + r.nameServers(nodes[RemovalSafe]...) + "."
+		return health.Yes, "nothing depends on " + role + r.nameServers(nodes[RemovalSafe]...) + "." + downtime
 	case !removesNodes:
-		return health.Yes, "the change takes no node or role that the cluster depends on."
+		return health.Yes, "the change takes no node or role that the cluster depends on." + downtime
 	}
 	safe := nodes[RemovalSafe][:len(r.Nodes)] // without the nodes that only lose roles
-	return health.Yes, "nothing depends on " + r.nameServers(safe...) + "." + r.describeAbsent()
+	return health.Yes, "nothing depends on " + r.nameServers(safe...) + "." + r.describeAbsent() + downtime
+}
+
+// describeRestart returns the reason for an answer other than yes, if the restart that drops a role is
+// refused or in doubt.
+func (r *RemovalReport) describeRestart(restarts *restartDecision) string {
+	problem := "is not safe now"
+	switch {
+	case restarts.Answer == health.Undecided:
+		problem = "may not be safe"
+	case restarts.Obstacle == health.PredictedOutage:
+		problem = "would cause an outage now"
+	case restarts.Answer == health.Wait:
+		problem = "has to wait until the cluster has recovered"
+	}
+	return "dropping a role restarts " + r.nameServers(restarts.node) + ", which " + problem +
+		". For details, ask `restate-lint whatif --without " + restarts.node.String() + "`."
 }
 
 // nameServers lists nodes with the names by which the operator stops them.

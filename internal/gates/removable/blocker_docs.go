@@ -90,10 +90,11 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 		remedy: "Start the node once without the metadata-server role.",
 	},
 	BlockedByMetadataAddress: {
-		meaning: "Another node has no metadata server of its own, and its `metadata-client.addresses` lists only " +
-			"servers that are leaving, down or removed. That node would keep running, " +
-			"but could not rejoin after a restart.",
-		remedy: "Add the addresses of the running metadata servers to that setting, and restart that node.",
+		meaning: "A node that stays could fail at its next start. Its `metadata-client.addresses` lists a node that " +
+			"would run without the metadata-server role. Or it would have no metadata server of its own, and lists " +
+			"none that stays and is running.",
+		remedy: "Replace that list with the addresses of the metadata servers that stay. " +
+			"A running node reloads its configuration file, but a changed environment variable needs a restart.",
 	},
 	BlockedByReplicaSet: {
 		meaning: "The node hosts a replica of a partition.",

@@ -60,8 +60,8 @@ type Blocker struct {
 	Loglets    []cluster.LogletID    `json:"loglets,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 	// Nodes are the other nodes on which the operator must act first. For BlockedByMetadataAddress,
-	// they need the address of another metadata server. For BlockedByLastOfRole, they have the needed
-	// role but are not running.
+	// they need another list of metadata servers. For BlockedByLastOfRole, they have the needed role but
+	// are not running.
 	Nodes []cluster.NodeID `json:"nodes,omitempty"`
 }
 
@@ -77,9 +77,11 @@ type removalChecker struct {
 	references *noderefs.Index
 	data       partitionData
 	addresses  map[cluster.NodeID]sim.MetadataAddresses
-	// removed lists the nodes that are selected for removal. leavingServers lists the same nodes, and
-	// also the nodes that stay but lose the metadata-server role.
-	removed, leavingServers []cluster.NodeID
+	// listedInManifest are the nodes whose addresses come from a manifest, in ascending order.
+	listedInManifest []cluster.NodeID
+	// removed lists the nodes that leave the cluster together, and demoted the nodes that stay but lose
+	// the metadata-server role. If both are empty, each node is evaluated as the only one to leave.
+	removed, demoted []cluster.NodeID
 	// the remaining nodes are known, and few enough, to simulate a removal
 	canSimulate bool
 	// needsDeadNodes is true once recordNeededDeadNodes has added its reason to undecided.
@@ -223,13 +225,24 @@ func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (blockers 
 	logServers, workers := remedies.RemovalShortages(r.status, leaving...)
 	if logServers != nil && r.anyNodeMatches(leaving, isLogServer) {
 		blockers.add(BlockedByLogCapacity,
-			describeShortage(leaving, "read-write log servers", "log replication", logServers))
+			describeShortage(leaving, "read-write log servers", "log replication", logServers)+
+				r.describeIdle(leaving, "read-only", (*snapshots.Node).IsLogServerDraining))
 	}
 	if workers != nil && r.anyNodeMatches(leaving, isWorker) {
 		blockers.add(BlockedByPartitionCapacity,
-			describeShortage(leaving, "active workers", "partition replication", workers))
+			describeShortage(leaving, "active workers", "partition replication", workers)+
+				r.describeIdle(leaving, "drained", (*snapshots.Node).IsWorkerLeaving))
 	}
 	return blockers
+}
+
+// describeIdle returns a remark in parentheses, with a leading space, that names the remaining nodes
+// which have a role, but get no work in it. A node that got a role back is such a node, because Restate
+// keeps the state of a dropped role. The result is "" if there is none.
+func (r *removalChecker) describeIdle(leaving diagnosis.NodeList, state string, isIdle func(*snapshots.Node) bool) string {
+	idle := r.capture.Nodes.Registered(func(node *snapshots.Node) bool { return isIdle(node) && !leaving.Has(node.ID) })
+	return wording.If(len(idle) > 0, " ("+wording.ListWithVerb(idle, "has", "have")+" the role, but "+
+		wording.Plural(len(idle), "is ", "are ")+state+": see `restate-lint explain removing-nodes/cancelling-a-drain`)")
 }
 
 // rolesLostWith returns, in ascending order, the needed roles that only the leaving nodes have.

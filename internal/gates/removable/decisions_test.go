@@ -241,7 +241,7 @@ func TestNeedsRepairBeforeDrain_Decisions(t *testing.T) {
 		"the node lacks copies":     {health.Condition{Kind: health.UnderReplicated, Nodes: leaving}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), leaving)
+			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), leaving, leaving)
 			checker.status.Conditions = []health.Condition{row.condition}
 			checker.checked.RestartBans = checker.status.RestartBans()
 			if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
@@ -303,7 +303,7 @@ func TestWorkerStateBlocker_Decisions(t *testing.T) {
 		"impaired, request lost": {[]cluster.NodeID{5}, lost, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), []cluster.NodeID{5})
+			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), []cluster.NodeID{5}, []cluster.NodeID{5})
 			checker.status.Impaired, checker.status.LostEvidence = row.impaired, row.lost
 			if got := slices.Contains(kindsOf(checker.collectBlockers(5)), BlockedByWorkerState); got != row.want {
 				t.Errorf("the worker state blocks the removal: %t, want %t", got, row.want)
@@ -316,14 +316,14 @@ func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 	ids := []cluster.NodeID{5}
 	capture := given.Cluster(t, drained(5))
 	t.Run("one node, budget spent", func(t *testing.T) {
-		checker := newRemovalChecker(capture, invariant.IdleRules(), ids)
+		checker := newRemovalChecker(capture, invariant.IdleRules(), ids, ids)
 		checker.budget.Reserve(checker.status.Evidence(), 1<<30)
 		if got := checker.evaluateNode(5).Verdict; got != RemovalUndecided {
 			t.Errorf("evaluateNode(N5).Verdict = %s, want %s", got, RemovalUndecided)
 		}
 	})
 	t.Run("survey, redundancy incomplete", func(t *testing.T) {
-		checker := newRemovalChecker(capture, invariant.IdleRules(), ids)
+		checker := newRemovalChecker(capture, invariant.IdleRules(), ids, ids)
 		checker.status.RedundancyIncomplete = true
 		if got := checker.surveyRemovals("", ids).Nodes[0].Verdict; got != RemovalUndecided {
 			t.Errorf("surveyRemovals(N5) has the verdict %s, want %s", got, RemovalUndecided)
@@ -333,7 +333,7 @@ func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 
 func TestNeedsRepairBeforeDrain_HoldsInOutage(t *testing.T) {
 	leaving := []cluster.NodeID{5}
-	checker := newRemovalChecker(given.Cluster(t, given.Down(2, 3)), invariant.IdleRules(), leaving)
+	checker := newRemovalChecker(given.Cluster(t, given.Down(2, 3)), invariant.IdleRules(), leaving, leaving)
 	if !checker.needsRepairBeforeDrain(leaving, leaving) {
 		t.Error("needsRepairBeforeDrain(N5) = false during an outage, want true")
 	}
@@ -352,7 +352,7 @@ func TestDependsOnRepairs_Decisions(t *testing.T) {
 		"the removal causes an outage": {nil, []Blocker{{Kind: BlockedByOutage}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			checker := newRemovalChecker(given.Cluster(t, row.fact), invariant.IdleRules(), leaving)
+			checker := newRemovalChecker(given.Cluster(t, row.fact), invariant.IdleRules(), leaving, leaving)
 			if got := checker.dependsOnRepairs(leaving, row.blockers); got != row.want {
 				t.Errorf("dependsOnRepairs(N3) = %t, want %t", got, row.want)
 			}

@@ -44,7 +44,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 
 	own := blockersOfRegistered(removals)
 	perNode := lists.Map(removals, r.retirementGoal)
-	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.metadataReplacements(leaving),
+	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.addressActions(own), r.metadataReplacements(leaving),
 		r.repositoryActions(leaving, perNode), ending)
 	repairs := planner.GoalsBeforeRemoval(r.status, leaving...)
 	if isBlocked && r.dependsOnRepairs(leaving, slices.Concat(joint, own)) {
@@ -95,9 +95,9 @@ func (r *removalChecker) stopAndRemoveActions(leaving diagnosis.NodeList) action
 		actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...)))
 }
 
-// afterAddressCheck makes the result of addressCheck a precondition of the first action in list.
+// afterAddressCheck makes the result of removalAddressCheck a precondition of the first action in list.
 func (r *removalChecker) afterAddressCheck(list actions.List) actions.List {
-	if check := r.addressCheck(); check != nil && len(list) > 0 {
+	if check := r.removalAddressCheck(); check != nil && len(list) > 0 {
 		list[0].Preconditions = actions.Instructions{{Text: check}}
 	}
 	return list
@@ -182,8 +182,6 @@ func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) 
 			list = append(list, actions.DrainWorker.For(thisNode))
 		case BlockedByMetadataRole:
 			list = append(list, actions.DropMetadataRole.For(thisNode))
-		case BlockedByMetadataAddress:
-			list = append(list, r.addressActions(b.Nodes)...)
 		case BlockedByMetadataMembership:
 			list = append(list, actions.RemoveMetadataMember.For(thisNode))
 		}
@@ -225,7 +223,8 @@ func (r *removalChecker) needsOtherNodesBack(leaving diagnosis.NodeList) bool {
 const recommendedMetadataMembers = 3
 
 // metadataReplacements returns the actions that let standby nodes join the metadata cluster, if
-// fewer than recommendedMetadataMembers would remain without the leaving nodes.
+// fewer than recommendedMetadataMembers would remain without the leaving nodes. If no member would
+// remain, new nodes make up for the missing standby nodes. Otherwise RemainingRisk warns of a small store.
 func (r *removalChecker) metadataReplacements(leaving diagnosis.NodeList) actions.List {
 	if !r.anyNodeMatches(leaving, r.isVoter) {
 		return nil
@@ -238,8 +237,9 @@ func (r *removalChecker) metadataReplacements(leaving diagnosis.NodeList) action
 	wanted := min(members, recommendedMetadataMembers)
 	missing := max(wanted-remaining, 0)
 	joining := standby[:min(missing, len(standby))]
-	if remaining+len(joining) == 0 {
-		return actions.List{{Kind: actions.AddMetadataServer}}
+	list := actions.AddMetadataMember.UnlessEmpty(message.Nodes(joining...))
+	if remaining == 0 && missing > len(joining) {
+		list = append(list, actions.AddMetadataServer.For(message.Args{Count: missing - len(joining)}))
 	}
-	return actions.AddMetadataMember.UnlessEmpty(message.Nodes(joining...))
+	return list
 }

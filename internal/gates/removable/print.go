@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
@@ -53,7 +54,7 @@ func Printable(result *RemovalReport, brief bool) page.Answer {
 			header := []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}
 			page.AddTable(p, header, result.Nodes, removalRow, page.ShowAllHint)
 			if needsRepair && p.IsWebPage {
-				p.AddParagraph(report.PlanPointer).Task = report.PlanPointerTask
+				p.AddParagraph(report.PlanPointer(p)).Task = report.PlanPointerTask
 			}
 		} else {
 			addRemovalDetails(p, result)
@@ -121,13 +122,18 @@ func addManifestMatch(p *page.Page, match *ManifestMatch) {
 
 // addRoleChange adds the verdict on each node that gives up roles, and the plan for all of them.
 func addRoleChange(p *page.Page, change *RoleChange, capture *evidence.Capture) {
-	if change.AddressCheck != "" {
+	isCheckInSteps := slices.ContainsFunc(change.Steps, func(step actions.Step) bool { return step.Action == actions.DropRoles })
+	if change.AddressCheck != "" && !isCheckInSteps {
 		p.AddParagraph(change.AddressCheck)
 	}
 	for _, loss := range change.Nodes {
+		verdict := removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict))
+		if loss.Verdict == RemovalSafe && change.restarts.Answer != "" {
+			verdict = page.Bold.Span("no blocker, apart from the restart")
+		}
 		hasRole := slices.ContainsFunc(loss.Roles, capture.Nodes.Get(loss.Node).HasRole)
-		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
-			removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict)), wording.If(!hasRole, " (it does not have that role now)"))
+		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ", verdict,
+			wording.If(!hasRole, " (it does not have "+wording.Plural(len(loss.Roles), "that role", "those roles")+" now)"))
 		addBlockers(p, "Blockers:", loss.Blockers)
 	}
 	addRemovalWarning(p, change.RemainingRisk)

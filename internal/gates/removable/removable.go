@@ -105,10 +105,10 @@ func NewRemovalReport(
 	}
 	if len(selectors) == 0 {
 		all := configuredOrNeededNodes(capture)
-		return newRemovalChecker(capture, checks, all).surveyRemovals(version, all), nil
+		return newRemovalChecker(capture, checks, all, all).surveyRemovals(version, all), nil
 	}
-	checker := newRemovalChecker(capture, checks, ids)
-	checker.selectLeaving(ids, nil)
+	checker := newRemovalChecker(capture, checks, ids, ids)
+	checker.removed = ids
 	return checker.evaluateRemovals(version, ids), nil
 }
 
@@ -125,8 +125,11 @@ func configuredOrNeededNodes(capture *evidence.Capture) []cluster.NodeID {
 	return ids
 }
 
-// newRemovalChecker returns a checker for the nodes ids of the capture.
-func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []cluster.NodeID) *removalChecker {
+// newRemovalChecker returns a checker for the nodes ids of the capture. losingReplicas are those of them
+// that give up their partition stores, if they have any, because they leave or drop the worker role.
+func newRemovalChecker(
+	capture *evidence.Capture, checks []*lint.Rule, ids, losingReplicas []cluster.NodeID,
+) *removalChecker {
 	checked := diagnosis.Check(capture, checks, analyze.Options{DeferPositions: true})
 	checker := &removalChecker{
 		capture:    capture,
@@ -139,7 +142,7 @@ func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []clu
 	checker.addresses = checker.status.Evidence().MetadataAddresses()
 	checker.data = newPartitionData(checker.status)
 	checker.recordMissingEvidence()
-	checker.recordMissingDataEvidence(ids)
+	checker.recordMissingDataEvidence(losingReplicas)
 	checker.recordPossibleVoters(ids)
 	checker.recordSharedAddresses(ids)
 	if checked.RuleFailure() != nil {

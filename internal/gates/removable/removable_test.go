@@ -630,9 +630,11 @@ func TestRemoval_ReplacesMetadataMember(t *testing.T) {
 		"candidate": func(*smallcluster.Node) {},
 		"member":    func(n *smallcluster.Node) { n.Metadata = "member" },
 		"removed":   func(n *smallcluster.Node) { n.Removed = true },
-		"draining":  func(n *smallcluster.Node) { n.Worker = "draining" },
-		"read-only": func(n *smallcluster.Node) { n.Storage = "read-only" },
+		"draining":  func(n *smallcluster.Node) { n.Worker, n.Roles = "draining", []string{"metadata-server", "worker"} },
+		"read-only": func(n *smallcluster.Node) { n.Storage, n.Roles = "read-only", []string{"metadata-server", "log-server"} },
 		"no server": func(n *smallcluster.Node) { n.Roles = []string{"worker"} },
+
+		"candidate that has dropped roles": func(n *smallcluster.Node) { n.Storage, n.Worker = "read-only", "draining" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, other := drainedCluster(), candidate
@@ -642,7 +644,7 @@ func TestRemoval_ReplacesMetadataMember(t *testing.T) {
 				m.Nodes[i].Metadata, m.Nodes[i].Roles = "member", []string{"metadata-server", "worker", "log-server"}
 			}
 			commands := stepCommands(removalOf(t, m.Capture(t), 1))
-			if want := name == "candidate"; slices.Contains(commands, add) != want {
+			if want := strings.HasPrefix(name, "candidate"); slices.Contains(commands, add) != want {
 				t.Errorf("the commands are %q, want %q among them: %t", commands, add, want)
 			}
 			if !slices.Contains(commands, remove) {

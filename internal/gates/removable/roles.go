@@ -6,27 +6,24 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
-	"restate-lint/analyze/repair/planner"
-	"restate-lint/analyze/repair/remedies"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
 
-// This file decides whether nodes that stay in the cluster may give up roles, and plans that. It
-// makes no difference whether the operator names the role, or a manifest takes it away.
+// This file decides whether nodes that stay in the cluster may give up roles. It makes no
+// difference whether the operator names the role, or a manifest takes it away.
 
 // A RoleChange is the verdict on restarting some nodes with fewer roles.
 type RoleChange struct {
 	Nodes []RoleLoss `json:"nodes"`
-	// AddressCheck is as in ManifestMatch.
+	// AddressCheck is as in ManifestMatch. The step that drops the role has this check too.
 	AddressCheck string `json:"address_check,omitempty"`
 	// RemainingRisk is nil unless a node gives up the role of a log server or of a metadata server.
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
@@ -35,8 +32,8 @@ type RoleChange struct {
 	// removes nodes, because two plans would each count on the nodes that the other one changes.
 	Steps []actions.Step `json:"-"`
 
-	// awaitsRepair is true if nothing depends on the roles, but the planner allows no restart to drop them.
-	awaitsRepair bool
+	// restarts is the decision on the restarts that drop the roles. It is zero if a role is still needed.
+	restarts restartDecision
 }
 
 // A RoleLoss is the verdict on restarting a node without some of its roles.
@@ -69,27 +66,29 @@ var shortageByRole = map[cluster.Role]BlockerKind{
 	cluster.RoleLogServer: BlockedByLogCapacity, cluster.RoleWorker: BlockedByPartitionCapacity,
 }
 
-// NewRoleReport evaluates restarting the selected nodes without the given role. A node that has
-// already given up the role gets a verdict too, because the cluster may still need it in that role.
+// NewRoleReport evaluates restarting the selected nodes without the given roles. A node that has
+// already given up a role gets a verdict too, because the cluster may still need it in that role.
 //
 // The other arguments and the errors are those of NewRemovalReport. It is also an error if a
 // selected node is not registered or has no other role, or if an entry of the nodes configuration is
 // unreadable.
 func NewRoleReport(
-	version string, capture *evidence.Capture, checks []*lint.Rule, role cluster.Role, selectors []string,
+	version string, capture *evidence.Capture, checks []*lint.Rule, roles []cluster.Role, selectors []string,
 ) (*RemovalReport, error) {
 	ids, err := resolveReadableNodes(capture, selectors)
 	if err != nil {
 		return nil, err
 	}
+	isDropped := func(role cluster.Role) bool { return slices.Contains(roles, role) }
 	var losses []RoleLoss
 	for _, id := range ids {
 		if capture.Nodes.Class(id) != cluster.Registered {
 			return nil, fmt.Errorf("%v is not registered, so it has no role to drop", id)
-		} else if slices.Equal(capture.Nodes.Get(id).Roles, []cluster.Role{role}) {
-			return nil, fmt.Errorf("%s is the only role of %v: to take the node out, ask without --role", role, id)
+		} else if own := capture.Nodes.Get(id).Roles; len(own) > 0 && lists.All(own, isDropped) {
+			return nil, fmt.Errorf("%s the only %s of %v: to take the node out, ask without --role",
+				wording.ListWithVerb(own, "is", "are"), wording.Plural(len(own), "role", "roles"), id)
 		}
-		losses = append(losses, RoleLoss{Node: id, Roles: []cluster.Role{role}})
+		losses = append(losses, RoleLoss{Node: id, Roles: lists.Filter(cluster.Roles, isDropped)})
 	}
 	return evaluateChange(version, capture, checks, nil, losses), nil
 }
@@ -115,8 +114,11 @@ func evaluateChange(
 		dropped = match.Dropped
 	}
 	affected := lists.SortedUnion(dropped, nodesLosing(losses, cluster.Roles...))
-	checker := newRemovalChecker(capture, checks, affected)
-	checker.selectLeaving(dropped, nodesLosing(losses, cluster.RoleMetadataServer))
+	checker := newRemovalChecker(capture, checks, affected, slices.Concat(dropped, nodesLosing(losses, cluster.RoleWorker)))
+	checker.removed, checker.demoted = dropped, nodesLosing(losses, cluster.RoleMetadataServer)
+	if match != nil {
+		checker.applyManifest(match.servers)
+	}
 	checker.evaluateRoleLosses(losses)
 	report := checker.evaluateRemovals(version, dropped)
 	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
@@ -131,22 +133,53 @@ func evaluateChange(
 	if len(losses) == 0 {
 		return report
 	}
-	report.RoleChange = &RoleChange{Nodes: losses, RemainingRisk: checker.riskAfterRoleLosses(losses)}
-	if len(dropped) > 0 {
-		return report
+	change := &RoleChange{
+		Nodes: losses, RemainingRisk: checker.riskAfterRoleLosses(losses), restarts: checker.decideRestarts(losses),
 	}
-	report.RoleChange.AddressCheck = checker.addressCheck().String()
+	report.RoleChange, change.AddressCheck = change, checker.demotionAddressCheck().String()
 	if match != nil {
-		match.AddressCheck = report.RoleChange.AddressCheck
+		match.AddressCheck = change.AddressCheck
 	}
-	answer, _ := report.Decide()
-	report.RoleChange.Steps = checker.planRoleLosses(losses, answer == health.Yes)
-	isDrop := func(step actions.Step) bool { return step.Action == actions.DropRoles }
-	hasRole := func(loss RoleLoss) bool { return slices.ContainsFunc(loss.Roles, capture.Nodes.Get(loss.Node).HasRole) }
-	report.RoleChange.awaitsRepair = answer == health.Yes && slices.ContainsFunc(losses, hasRole) &&
-		!slices.ContainsFunc(report.RoleChange.Steps, isDrop)
-	checker.stateExceptions(report)
+	if len(dropped) == 0 {
+		answer, _ := report.Decide()
+		change.Steps = checker.planRoleLosses(change, answer == health.Yes)
+		checker.stateExceptions(report)
+	}
 	return report
+}
+
+// A restartDecision states whether the nodes that give up roles may restart, one at a time.
+type restartDecision struct {
+	// Decision is that on the stop of node, which is the first node with a refusal or, if there is none,
+	// the first one in doubt. Both are zero if each of the nodes may stop.
+	health.Decision
+	node cluster.NodeID
+	// withDowntime are the nodes whose restart interrupts a healthy cluster that has no redundancy.
+	withDowntime []cluster.NodeID
+}
+
+func (d *restartDecision) isRefused() bool { return d.Answer == health.No || d.Answer == health.Wait }
+
+// decideRestarts returns the value of RoleChange.restarts. A manifest that also removes nodes stops those
+// at once, so each restart has to do without them.
+func (r *removalChecker) decideRestarts(losses []RoleLoss) (restarts restartDecision) {
+	if slices.ContainsFunc(losses, func(loss RoleLoss) bool { return loss.Verdict == RemovalBlocked }) {
+		return restarts
+	}
+	for _, loss := range losses {
+		if !slices.ContainsFunc(loss.Roles, r.capture.Nodes.Get(loss.Node).HasRole) || restarts.isRefused() {
+			continue
+		}
+		stop := r.checked.MayStopWithDowntime(&r.budget, lists.SortedUnion(r.removed, []cluster.NodeID{loss.Node})...)
+		switch {
+		case stop.Answer == health.Yes && stop.Loss.IsCertain():
+			restarts.withDowntime = append(restarts.withDowntime, loss.Node)
+		case stop.Answer == health.Yes, stop.Obstacle == health.NoLiveState: // verdictFor asks for live state
+		case stop.Answer != health.Undecided || restarts.Answer == "":
+			restarts.Decision, restarts.node = stop, loss.Node
+		}
+	}
+	return restarts
 }
 
 // nodesLosing returns the nodes of losses that lose one of the given roles.
@@ -188,7 +221,7 @@ func (r *removalChecker) roleShortages(role cluster.Role, leaving diagnosis.Node
 	// a cluster with an external metadata store needs no metadata server
 	summaries.addIf(len(keepers) == 0 && role != cluster.RoleMetadataServer,
 		BlockedByLastOfRole, "no registered node keeps the role "+string(role))
-	if slices.Contains(statelessRoles, role) {
+	if isStatelessRole(role) {
 		r.addLastRunningBlocker(&summaries, role, leaving)
 	}
 	return summaries
@@ -223,47 +256,4 @@ func (l *RoleLoss) isBlockedBy(blocker Blocker) bool {
 	return slices.ContainsFunc(l.Roles, func(role cluster.Role) bool {
 		return slices.Contains(blockersByRole[role], blocker.Kind)
 	})
-}
-
-// planRoleLosses returns the value of RoleChange.Steps. isAllowed is true if the answer is yes.
-// As in planRemoval, the actions of all nodes are merged.
-func (r *removalChecker) planRoleLosses(losses []RoleLoss, isAllowed bool) []actions.Step {
-	var freeing, ending actions.List
-	var blockers []Blocker
-	for _, loss := range losses {
-		node := r.capture.Nodes.Get(loss.Node)
-		if roles := lists.Filter(loss.Roles, node.HasRole); isAllowed && len(roles) > 0 {
-			ending = append(ending, actions.DropRoles.For(message.Args{Nodes: []cluster.NodeID{node.ID}, Roles: roles}))
-		}
-		if slices.Contains(loss.Roles, cluster.RoleWorker) {
-			freeing = append(freeing, r.dataActions(node)...)
-		}
-		freeing = slices.Concat(freeing, r.drainActions(node, loss.Blockers),
-			retire.Roles(r.capture.Snapshot, r.references, r.references.Lookup(node.ID), loss.Roles))
-		blockers = append(blockers, loss.Blockers...)
-	}
-	if isAllowed || !canPlanRemoval(r.capture) { // without an action, there is no step
-		return r.distributeSteps(nil, nil, ending, nil)
-	}
-	for _, role := range cluster.Roles {
-		args := message.Args{Nodes: nodesLosing(losses, role), Roles: []cluster.Role{role}}
-		if len(args.Nodes) > 0 {
-			ending = append(ending, actions.RecheckRemovable.For(args))
-		}
-	}
-	ending = slices.Concat(r.checked.RestartBans.Stated().Repairs(), ending)
-	all := nodesLosing(losses, cluster.Roles...)
-	if r.needsLiveState && len(blockers) == 0 { // only ask again
-		return r.distributeSteps(nil, nil, ending, nil)
-	} else if r.needsRepairBeforeDrain(nil, all) {
-		return r.distributeSteps(nil, planner.Goals(r.status), ending, nil)
-	}
-	repairs := planner.GoalsBeforeRemoval(r.status)
-	if slices.ContainsFunc(blockers, awaitsOtherNodes) || len(r.status.Unresponsive) > 0 {
-		repairs = planner.Goals(r.status)
-	}
-	goals := []remedies.Goal{{Actions: freeing}}
-	shared := slices.Concat(capacityActions(blockers),
-		r.metadataReplacements(nodesLosing(losses, cluster.RoleMetadataServer)), r.repositoryActions(all, goals), ending)
-	return r.distributeSteps(nil, repairs, shared, goals)
 }

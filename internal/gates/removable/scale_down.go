@@ -32,9 +32,11 @@ type ManifestMatch struct {
 	// Unknown says why the manifest cannot be matched, and is empty if it can.
 	Unknown string `json:"unknown,omitempty"`
 	// AddressCheck tells the operator which metadata-client.addresses to check before a node loses the
-	// metadata-server role. It is empty if there is nothing to check. It is also empty if the manifest
-	// drops a node, because the steps of that removal contain the check.
+	// metadata-server role. It is empty if there is nothing to check.
 	AddressCheck string `json:"address_check,omitempty"`
+
+	// servers has the definition with which the manifest starts each node of Started.
+	servers map[cluster.NodeID]*serverconfig.Server
 }
 
 // NewScaleDownReport evaluates what a new compose file or Kubernetes manifest would take away from
@@ -90,6 +92,7 @@ func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (m
 	// lost.
 	coversAll := slices.ContainsFunc(workloads, func(w workload) bool { return !w.names.IsNumbered })
 	matchesAny := false
+	match.servers = make(map[cluster.NodeID]*serverconfig.Server)
 	for _, node := range capture.Nodes.Registered(func(*snapshots.Node) bool { return true }) {
 		owner, isStarted, err := matchNode(node, workloads)
 		matchesAny = matchesAny || owner != nil
@@ -98,6 +101,7 @@ func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (m
 			return match, err
 		case isStarted:
 			match.Started = append(match.Started, node.ID)
+			match.servers[node.ID] = owner
 			match.compareRoles(node, owner)
 		case owner != nil || coversAll:
 			match.Dropped = append(match.Dropped, node.ID)

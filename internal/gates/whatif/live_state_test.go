@@ -1,9 +1,11 @@
 package whatif
 
 import (
+	"errors"
 	"testing"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/internal/gates/removable"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
@@ -50,6 +52,61 @@ func TestGates_LiveState_Decisions(t *testing.T) {
 			}
 			if got, reason := removal.Decide(); got != row.want {
 				t.Errorf("the answer on a removal is %s (%s), want %s", got, reason, row.want)
+			}
+		})
+	}
+}
+
+// reporting returns a rule with the given id that reports finding.
+func reporting(id string, finding lint.Finding) *lint.Rule {
+	finding.Title = "a fault"
+	return &lint.Rule{ID: id, Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(finding) }}
+}
+
+// A rule has one finding in an otherwise healthy cluster. The questions are about the drained N5.
+func TestGates_UnassessedError_Decisions(t *testing.T) {
+	type answers struct{ stop, role, replication, removal health.Answer }
+	const yes, no, unknown = health.Yes, health.No, health.Undecided
+	export := given.All(given.OnlyMetadata, given.AssumedHealthy)
+	anError := reporting("any-rule", lint.Finding{})
+	badFile := func(id cluster.NodeID) *lint.Rule {
+		return reporting(lint.RuleSettingUnusable, lint.Finding{Unstartable: []cluster.NodeID{id}})
+	}
+	for _, row := range []struct {
+		name  string
+		fact  given.Fact
+		rules []*lint.Rule
+		want  answers
+	}{
+		{"an error in an export", export, []*lint.Rule{anError}, answers{unknown, unknown, unknown, yes}},
+		{"an error beside the state of the nodes alone", given.All(given.Without(given.ReplicasFile), given.AssumedHealthy),
+			[]*lint.Rule{anError}, answers{unknown, unknown, unknown, yes}},
+		{"an error in a full capture", nil, []*lint.Rule{anError}, answers{yes, yes, yes, yes}},
+		{"a warning", export, []*lint.Rule{reporting("any-rule", lint.Finding{Severity: lint.Warning})}, answers{yes, yes, yes, yes}},
+		{"an error that a restart does not make worse", export,
+			[]*lint.Rule{reporting("any-rule", lint.Finding{IsRestartSafe: true})}, answers{yes, yes, yes, yes}},
+		{"a bad setting of another node", export, []*lint.Rule{badFile(4)}, answers{yes, yes, yes, yes}},
+		{"a bad setting of the node", export, []*lint.Rule{badFile(5)}, answers{no, no, yes, yes}},
+		{"a bad setting of the node, and another error", export, []*lint.Rule{badFile(5), anError}, answers{unknown, unknown, unknown, yes}},
+		{"another node cannot start for a reason in the metadata", export,
+			[]*lint.Rule{reporting("any-rule", lint.Finding{Unstartable: []cluster.NodeID{4}})}, answers{unknown, unknown, unknown, yes}},
+		{"the replication is unsatisfiable", export,
+			[]*lint.Rule{reporting(lint.RuleReplicationUnsatisfiable, lint.Finding{})}, answers{unknown, unknown, yes, yes}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t, drained(5), row.fact)
+			stop, stopErr := NewWhatIf("", capture, row.rules, []string{"N5"})
+			role, roleErr := removable.NewRoleReport("", capture, row.rules, []cluster.Role{cluster.RoleAdmin}, []string{"N5"})
+			change, changeErr := NewReplicationReport("", capture, row.rules, cluster.Replication{Node: 2}, nil)
+			removal, removalErr := removable.NewRemovalReport("", capture, row.rules, []string{"N5"})
+			if err := errors.Join(stopErr, roleErr, changeErr, removalErr); err != nil {
+				t.Fatal(err)
+			}
+			got := answers{stop: stop.Answer, replication: change.Decide()}
+			got.role, _ = role.Decide()
+			got.removal, _ = removal.Decide()
+			if got != row.want {
+				t.Errorf("the answers are %+v, want %+v", got, row.want)
 			}
 		})
 	}

@@ -162,7 +162,8 @@ func restartAdvice(result *WhatIf) string {
 		}
 		return "do not stop " + nodes + ". The metadata store cannot start a node."
 	case health.CurrentOutage:
-		return "do not stop " + nodes + ". The cluster already has an outage."
+		return "do not stop " + nodes + ". The cluster already has an outage. " +
+			"Only a step of `check` may stop a node now."
 	case health.UnsafeStart:
 		if len(result.Causes) > 0 && result.Causes[0].Kind == health.SequencerNeeded {
 			return "do not stop " + nodes + " while that can lose acknowledged writes." + alsoOutage(result)
@@ -202,6 +203,8 @@ func whyUndecided(result *WhatIf) string {
 	switch {
 	case result.Obstacle == health.IncompleteCheck:
 		return "--require-complete is set, and the capture does not show the state of every log and partition."
+	case result.Obstacle == health.UnassessedError:
+		return diagnosis.UnassessedErrorReason
 	case len(result.Causes) > 0:
 		return result.Before.Describe(result.Causes[0]).String()
 	case len(result.After.UnknownReasons) > 0:

@@ -82,7 +82,8 @@ func (r *ReplicationReport) Decide() health.Answer {
 
 // isRefused reports whether the state of the cluster is known to forbid the change.
 func (r *ReplicationReport) isRefused() bool {
-	return !slices.Contains([]health.Obstacle{"", health.MissingEvidence, health.PossibleDataLoss, health.NoLiveState}, r.Obstacle)
+	doubts := []health.Obstacle{health.MissingEvidence, health.PossibleDataLoss, health.UnassessedError, health.NoLiveState}
+	return r.Obstacle != "" && !slices.Contains(doubts, r.Obstacle)
 }
 
 // A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.
@@ -218,10 +219,31 @@ func NewReplicationReport(
 	if r.Obstacle == "" && len(status.LogsThatMayHideUnsafeStart()) > 0 {
 		r.ExcludedMembers = status.ExcludedMembers()
 	}
+	if r.Decide() == health.Yes && checked.HasUnassessedError(simulatedErrors(checked)) {
+		r.Obstacle = health.UnassessedError
+	}
 	if r.Decide() == health.Yes && status.NeedsLiveState() {
 		r.Obstacle = health.NoLiveState
 	}
 	return r, nil
+}
+
+// simulatedErrors returns a predicate for the errors that the planner accounts for when it simulates a
+// change of the replication: a removed member, an unwritable log, and an unsatisfiable replication with
+// all its effects. The change may be the repair of that last problem.
+func simulatedErrors(checked *diagnosis.Result) func(*lint.Finding) bool {
+	isRepaired := make(map[string]bool) // by fingerprint
+	for _, problem := range checked.Problems {
+		if problem.Rule() == lint.RuleReplicationUnsatisfiable {
+			for _, f := range problem.Findings() {
+				isRepaired[f.Fingerprint] = true
+			}
+		}
+	}
+	return func(f *lint.Finding) bool {
+		return isRepaired[f.Fingerprint] || f.Rule == lint.RuleNodesetRemovedNode ||
+			f.Rule == lint.RuleLogNotWritable || f.Rule == lint.RuleReplicationUnsatisfiable
+	}
 }
 
 // askPlanner asks the planner whether it would run the two commands that set the given replication,

@@ -236,18 +236,22 @@ func TestNewWhatIf_Exception_Decisions(t *testing.T) {
 	}
 }
 
-func TestUngatedRestart_ReturnsRoleDuringOutage(t *testing.T) {
+// The plan restarts N2 and N3 with their role, and does not ask the gate.
+func TestWhatIf_DefersToPlanDuringOutage(t *testing.T) {
 	capture := given.Cluster(t, given.LacksRole(cluster.RoleLogServer, 2, 3))
-	for node, want := range map[string]bool{"N1": false, "N2": true, "N3": true} {
+	for _, node := range []string{"N1", "N2", "N3"} {
 		result, err := NewWhatIf("", capture, rules.All(), []string{node})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if result.Before.Service != health.Outage || result.Answer != health.No {
-			t.Fatalf("the service is %v and the answer %v, want an outage and no", result.Before.Service, result.Answer)
+		if result.Obstacle != health.CurrentOutage {
+			t.Fatalf("the obstacle for %s is %q, want %q", node, result.Obstacle, health.CurrentOutage)
 		}
-		if got := result.Ungated != nil && result.Ungated.IsAllowed(); got != want {
-			t.Errorf("the restart of %s is allowed as an exception: %t, want %t", node, got, want)
+		if result.Ungated != nil {
+			t.Errorf("the answer on %s judges the step %s, want it to defer to the plan", node, result.Ungated.Step.Action)
+		}
+		if got, want := restartAdvice(result), "Only a step of `check` may stop a node now."; !strings.Contains(got, want) {
+			t.Errorf("the answer on %s is %q, want %q in it", node, got, want)
 		}
 	}
 }

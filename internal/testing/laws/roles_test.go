@@ -85,7 +85,7 @@ func TestRemovable_RoleAgreesWithManifest(t *testing.T) {
 func compareWithManifest(t *testing.T, capture *evidence.Capture, role cluster.Role, ids []cluster.NodeID) health.Answer {
 	t.Helper()
 	question := fmt.Sprintf("%s: %v without %s", capture.Name, ids, role)
-	byRole, err := removable.NewRoleReport("", capture, rules.All(), role, lists.Map(ids, cluster.NodeID.String))
+	byRole, err := removable.NewRoleReport("", capture, rules.All(), []cluster.Role{role}, lists.Map(ids, cluster.NodeID.String))
 	byManifest, manifestErr := removable.NewScaleDownReport("", capture, manifestWithout(t, capture, role, ids), rules.All())
 	if err != nil || manifestErr != nil {
 		if err == nil || manifestErr == nil {

@@ -230,7 +230,7 @@
 # N4 had no metadata server, and listed only N1. Once N1 was removed, N4 did not survive a restart.
 - run: removable N1 only-address.tar.gz
   exit: [1]
-  says: ['1\. Add the addresses of N2 and N3 to metadata-client\.addresses of N4']
+  says: ['1\. Replace metadata-client\.addresses of N4 with the addresses of N2 and N3']
 - run: removable N1 only-address-drained.tar.gz
   exit: [1]
   json:
@@ -259,3 +259,53 @@
 - run: check three-unjoined.tar.gz
   exit: [3]
   says: ['its metadata-client\.addresses', 'their metadata-client\.addresses']
+
+# N1 has left the metadata store, and all four nodes list its address. After N1 had dropped the
+# metadata-server role, 12 of 50 starts failed.
+- run: removable --role metadata-server N1 listed-metadata-server-left-the-store.tar.gz
+  exit: [1]
+  json:
+    'role_change.nodes.0.blockers.#.kind': [metadata-address]
+    'role_change.steps.#.action': [restart-with-change, recheck-removable]
+    role_change.steps.0.args.nodes: [N1, N2, N3, N4]
+  says: ['Replace metadata-client\.addresses of .* with the addresses of N2, N3 and N4']
+- run: removable --role admin N1 listed-metadata-server-left-the-store.tar.gz
+  exit: [0]
+  says: ['Point the clients']
+  never: ['metadata-client']
+- run: check listed-metadata-server-left-the-store.tar.gz
+  exit: [0]
+  never: ['metadata-address-single']
+
+# The same cluster, after N1 has dropped the role. One step corrects all lists, and may take restarts.
+- run: check listed-node-lacks-the-metadata-role.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="metadata-address-single")#.subject.node': [N1, N2, N3, N4]
+    'captures.0.plan.#(action=="restart-with-change")#.args.nodes': [[N1, N2, N3, N4]]
+- run: whatif --without N2 listed-node-lacks-the-metadata-role.tar.gz
+  exit: [0]
+
+# The list of N1 is empty, as on the first node of a grown cluster. Without the role, N1 panicked at
+# every start.
+- run: removable --role metadata-server N1 first-node-lists-no-metadata-server.tar.gz
+  exit: [1]
+  says: ['N1 could not rejoin after a restart']
+
+# N1 gave up three roles, whose states Restate keeps, and then crashed. It only needed a start.
+- run: check admin-and-ingress-node-down-after-split.tar.gz
+  exit: [0]
+  json: {captures.0.plan.0.action: start-nodes}
+
+# The logs were trimmed, and the workers have restarted since, so that they report no snapshot.
+- run: removable --role admin N2 workers-restarted-after-trim.tar.gz
+  exit: [0]
+- run: removable --role metadata-server N4 workers-restarted-after-trim.tar.gz
+  exit: [0]
+- run: removable N4 workers-restarted-after-trim.tar.gz
+  exit: [1, 3]
+
+# N3 has its worker role back, but its worker state is still draining, and it hosts nothing.
+- run: removable --role worker N1 worker-role-given-back-still-draining.tar.gz
+  exit: [1]
+  says: ['N3 has the role, but is drained']
