@@ -84,6 +84,8 @@ type node struct {
 	isVolumeNew       bool          // nothing is left of that data directory
 	clockSkew         time.Duration // offset of the node's wall clock
 	server            *unit         // nil before the first start
+	mayExit           bool          // the scenario expects that the server exits by itself
+	pastRestarts      int           // how often the supervisor restarted the units before server
 }
 
 // joining holds the two settings that decide whether a node without data joins its cluster. Once a
@@ -334,6 +336,7 @@ func (c *Cluster) Restart(id int, flags ...string) {
 	n := c.node(id)
 	if n.server != nil {
 		c.Kill(id)
+		n.pastRestarts += n.process().restarts
 	}
 	if n.isPoweredOff {
 		if err := c.network.setLink(id, "up"); err != nil {
@@ -644,9 +647,10 @@ func (c *Cluster) hasProcess(id int) bool {
 	return server == nil || server.isUp() // a node that the harness has not started runs elsewhere
 }
 
-// WaitExited waits until a node's process has exited by itself.
+// WaitExited waits until a node's process has exited by itself. The node may then exit again.
 func (c *Cluster) WaitExited(id int) {
 	c.t.Helper()
+	c.expectExits(id)
 	c.Eventually(fmt.Sprintf("see N%d exit", id), func() error {
 		if c.hasProcess(id) {
 			return errors.New("it runs")

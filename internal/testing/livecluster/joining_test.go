@@ -23,7 +23,10 @@ var (
 		`(?:, and )?(list a running metadata server)?`)
 	checkAddressesPattern = regexp.MustCompile(`Check that metadata-client.addresses of ` + nodeListPattern +
 		` leads to a metadata server that stays \(` + nodeListPattern)
-	addAddressesPattern = regexp.MustCompile(`Add the addresses of ` + nodeListPattern + ` to metadata-client.addresses`)
+	checkOnlyServersPattern = regexp.MustCompile(`Check that metadata-client.addresses of ` + nodeListPattern +
+		` leads to the metadata servers that stay \(` + nodeListPattern + `\), and to no other node`)
+	replaceAddressesPattern = regexp.MustCompile(`Replace metadata-client.addresses of .* with the addresses of ` + nodeListPattern)
+	newServersPattern       = regexp.MustCompile(`Start (\d+) new nodes? with the metadata-server role`)
 )
 
 // parseNodes returns the ids in a match of nodeListPattern.
@@ -60,6 +63,11 @@ func (op *operator) prepareToJoin(text string) {
 // checkMetadataAddresses makes the check of the addresses, if text asks for it. It edits the files of
 // the nodes that fail, and restarts none.
 func (op *operator) checkMetadataAddresses(text string) {
+	if match := checkOnlyServersPattern.FindStringSubmatch(text); match != nil {
+		for _, id := range parseNodes(match[1]) {
+			op.replaceList(id, parseNodes(match[2]))
+		}
+	}
 	match := checkAddressesPattern.FindStringSubmatch(text)
 	if match == nil {
 		return
@@ -76,12 +84,45 @@ func (op *operator) checkMetadataAddresses(text string) {
 	}
 }
 
-// addMetadataAddresses carries out a step that matches addAddressesPattern.
-func (op *operator) addMetadataAddresses(step recording.Step) {
-	servers := parseNodes(addAddressesPattern.FindStringSubmatch(step.Do)[1])
+// replaceMetadataAddresses carries out a step that matches replaceAddressesPattern.
+func (op *operator) replaceMetadataAddresses(step recording.Step) {
+	servers := parseNodes(replaceAddressesPattern.FindStringSubmatch(step.Do)[1])
 	for _, id := range step.Nodes() {
-		op.listServers(id, servers)
-		op.restartAndAwait(id)
+		if op.hasListsInEnvironment {
+			op.awaitPermission(id, permissionReader{})
+			op.Stop(id)
+			op.replaceList(id, servers)
+			op.restartAndAwait(id)
+			continue
+		}
+		op.replaceList(id, servers)
+		if op.hasProcess(id) {
+			op.awaitRow(fmt.Sprintf(`config WHERE plain_node_id = 'N%d' AND key = 'metadata-client.addresses' AND value = '["%s"]'`,
+				id, strings.Join(op.node(id).metadataAddresses, `","`)))
+		}
+	}
+}
+
+// replaceList writes the addresses of servers, and no others, to the file of the node id.
+func (op *operator) replaceList(id int, servers []int) {
+	op.node(id).metadataAddresses = addressList(lists.Map(servers, op.node))
+	op.configure(id)
+}
+
+// addMetadataServers starts as many new metadata servers as step says. Those count that the same plan has
+// already added with op.newRoles.
+func (op *operator) addMetadataServers(step recording.Step) {
+	count, _ := strconv.Atoi(newServersPattern.FindStringSubmatch(step.Do)[1])
+	roles := op.node(1).roles
+	if op.newRoles != nil {
+		roles = op.newRoles
+		count -= len(lists.Filter(op.nodes, func(n *node) bool { return slices.Equal(n.roles, roles) }))
+	}
+	for range count {
+		op.addNode(roles...)
+	}
+	for id := len(op.nodes) - count + 1; id <= len(op.nodes); id++ {
+		op.await("the new member", showsNode(id, `:.* Member `), "status")
 	}
 }
 

@@ -3,9 +3,7 @@
 package livecluster
 
 import (
-	"fmt"
 	"regexp"
-	"slices"
 
 	"github.com/tidwall/gjson"
 
@@ -68,22 +66,4 @@ func (op *operator) runQueries(steps gjson.Result) (count int) {
 		}
 	}
 	return count
-}
-
-// dropRoles restarts the nodes of step without its roles, one at a time, and each after whatif.
-func (op *operator) dropRoles(step recording.Step) {
-	for _, id := range step.Nodes() {
-		op.awaitPermission(id, permissionReader{})
-		op.Stop(id)
-		for _, role := range step.Args.Roles {
-			op.node(id).roles = op.node(id).rolesWithout(string(role))
-		}
-		op.configure(id)
-		generation := op.generationOf(id)
-		op.Restart(id)
-		op.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND gen_node_id = 'N%d:%d'", id, op.awaitGeneration(id, generation)))
-		if id != slices.Max(step.Nodes()) { // take does so after the last node
-			op.checkInvariant()
-		}
-	}
 }

@@ -64,6 +64,10 @@ type operator struct {
 	formerPort int
 	// nextJoining is what a step has prepared for the next new node, or nil.
 	nextJoining *joining
+	// newRoles are the roles of the nodes that the steps add. If it is nil, they get those of N1.
+	newRoles []string
+	// hasListsInEnvironment makes the operator restart a node to change its metadata-client.addresses.
+	hasListsInEnvironment bool
 	// misnamed is a server that was started under a name whose data directory is lost, or 0.
 	misnamed int
 	// killEach makes verifyAllClear kill each node in turn, instead of only one, because a follower

@@ -25,7 +25,8 @@ var recordingsDir = testpath.Captures("recordings")
 
 // A scenario brings a healthy cluster into some state, from which the operator has to reach a true
 // all-clear. It never prescribes the steps, because Restate repairs some things by itself.
-// A supervisor restarts each node that exits, unless the set-up or a step has stopped it.
+// A supervisor restarts each node that exits, unless the set-up or a step has stopped it. Such an exit
+// fails the scenario, unless the set-up has awaited one of that node, or the node is among exits.
 type scenario struct {
 	name     string
 	nodes    int
@@ -37,6 +38,8 @@ type scenario struct {
 	hosts [][]string
 	// startOnHosts is like start, for a cluster whose hosts can be switched off or isolated.
 	startOnHosts func(network *network, t testing.TB, settings string) *Cluster
+	// exits are the nodes whose servers the fault can make exit.
+	exits []int
 	// setUp causes the fault, if there is one. It never asks restate-lint.
 	setUp func(*operator)
 	run   func(*operator)
@@ -104,6 +107,8 @@ func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 		}
 		op.isSetUp = true
 		s.run(op)
+		op.expectExits(s.exits...)
+		op.verifyNoHiddenExit()
 		recorded = op.recording
 	})
 	return recorded, err
@@ -572,7 +577,9 @@ var scenarios = []scenario{
 		op.Restart(1, "--metadata-migration-mode")
 	}},
 	{name: "log-server-without-role", nodes: 3, run: repairs(""), setUp: func(op *operator) { op.dropRole(3, "log-server") }},
-	{name: "voter-without-role", nodes: 3, run: repairs("role-state-mismatch"), setUp: func(op *operator) { op.dropRole(3, "metadata-server") }},
+	{name: "voter-without-role", nodes: 3, exits: []int{3}, run: repairs("role-state-mismatch"), setUp: func(op *operator) {
+		op.dropRole(3, "metadata-server")
+	}},
 	{name: "log-server-without-zone", nodes: 4, run: repairs(""), setUp: func(op *operator) {
 		for i, n := range op.nodes[:3] {
 			n.fixedSettings = fmt.Sprintf("location = \"region.zone%d\"\n", i+1)

@@ -55,8 +55,8 @@ func (op *operator) execute(step recording.Step) {
 	case step.Action == actions.AttachOwnDisks && op.node(step.Nodes()[0]).diskLost:
 		op.joinWithoutDisks(step)
 		return
-	case step.Action == actions.RestartWithChange && addAddressesPattern.MatchString(step.Do):
-		op.addMetadataAddresses(step)
+	case step.Action == actions.RestartWithChange && replaceAddressesPattern.MatchString(step.Do):
+		op.replaceMetadataAddresses(step)
 		return
 	case step.Action == actions.RestoreOldDisk && strings.Contains(step.Do, migrationModeFlag):
 		op.clearMarkInMigrationMode(step)
@@ -115,9 +115,9 @@ func (op *operator) runChange(command string) {
 func (op *operator) workBeforeCommand(step recording.Step) bool {
 	switch step.Action {
 	case actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.ReplaceRestoredNode:
-		op.addNode()
+		op.addNode(op.newRoles...)
 	case actions.AddMetadataServer:
-		op.addNode(op.node(1).roles...)
+		op.addMetadataServers(step)
 	case actions.ReplaceLostNode:
 		if strings.Contains(step.Do, "new node") { // otherwise the steps of removable come first
 			op.addNode()

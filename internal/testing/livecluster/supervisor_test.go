@@ -113,6 +113,33 @@ func (u *unit) isUp() bool {
 	return !p.hasExited() && (p.restarts == 0 || time.Since(p.started) > minUptime)
 }
 
+// expectExits lets the servers of the given nodes exit by themselves, without failing the scenario.
+func (c *Cluster) expectExits(ids ...int) {
+	for _, id := range ids {
+		c.node(id).mayExit = true
+	}
+}
+
+// verifyNoHiddenExit makes it a product fault if the supervisor has restarted a server whose exit the
+// scenario does not expect. Otherwise a step that makes some starts fail would go unnoticed.
+func (c *Cluster) verifyNoHiddenExit() {
+	var exits []error
+	for i, n := range c.nodes {
+		if n.server == nil || n.mayExit {
+			continue
+		}
+		if restarts := n.pastRestarts + n.process().restarts; restarts > 0 {
+			exits = append(exits, fmt.Errorf("%w: N%d, %d times", errHiddenExit, i+1, restarts))
+		}
+	}
+	if err := errors.Join(exits...); err != nil {
+		productFault("%w", err)
+	}
+}
+
+// errHiddenExit means that the supervisor has restarted a server, although the scenario expects no exit.
+var errHiddenExit = errors.New("the supervisor had to restart a server")
+
 // awaitRestarts waits until the supervisor has started each failing node once more, and that node has
 // either exited again or stayed up. The operator is thus always slower than the supervisor.
 func (op *operator) awaitRestarts() {
@@ -156,5 +183,28 @@ func TestUnit_RestartsUntilStopped(t *testing.T) {
 	time.Sleep(100 * time.Millisecond)
 	if u.current.Load() != last {
 		t.Error("the supervisor started a new process, want none after the stop")
+	}
+}
+
+func TestVerifyNoHiddenExit_FailsUnlessExpected(t *testing.T) {
+	for _, test := range []struct {
+		name                   string
+		restarts, pastRestarts int
+		mayExit                bool
+		want                   error
+	}{
+		{"no exit", 0, 0, false, nil},
+		{"an exit of the present unit", 1, 0, false, errHiddenExit},
+		{"an exit before the last planned restart", 0, 1, false, errHiddenExit},
+		{"expected exits", 1, 1, true, nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			n := &node{server: new(unit), pastRestarts: test.pastRestarts, mayExit: test.mayExit}
+			n.server.current.Store(&process{restarts: test.restarts})
+			err := attemptOnce(t, func(t testing.TB) { (&Cluster{t: t, nodes: []*node{n}}).verifyNoHiddenExit() })
+			if !errors.Is(err, test.want) {
+				t.Errorf("the outcome is %v, want %v", err, test.want)
+			}
+		})
 	}
 }
