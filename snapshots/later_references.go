@@ -37,15 +37,15 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 		return
 	}
 	later, effective := &s.Later, s.EffectiveMetadata().Logs
-	isAbsent := cluster.OncePerNode(func(id cluster.NodeID) bool { return s.Presence(id).IsAbsent() })
+	isExcluded := cluster.OncePerNode(func(id cluster.NodeID) bool { return s.Presence(id).IsExcluded() })
 	hasLeft := cluster.OncePerNode(func(id cluster.NodeID) bool {
-		return isAbsent(id) && !s.presenceIn(s.Nodes, id).IsAbsent()
+		return isExcluded(id) && !s.presenceIn(s.Nodes, id).IsExcluded()
 	})
 	hasLaterMember := func(loglet cluster.LogletID, nodeset []cluster.NodeID) (found bool) {
 		if s.Logs.endsBefore(loglet) {
 			later.NewMembers = append(later.NewMembers, nodeset...)
 		}
-		if !slices.ContainsFunc(nodeset, isAbsent) {
+		if !slices.ContainsFunc(nodeset, isExcluded) {
 			return false
 		}
 		if !slices.ContainsFunc(nodeset, hasLeft) && slices.Equal(nodeset, s.Logs.nodesetOf(loglet)) {
@@ -53,7 +53,7 @@ func (s *Snapshot) FindLaterReferences(pasted *PartialMetadata) {
 		}
 		stored, inEffect := lists.SortedUnion(s.Logs.nodesetOf(loglet)), lists.SortedUnion(effective.nodesetOf(loglet))
 		for _, id := range nodeset {
-			if isAbsent(id) && (hasLeft(id) || !lists.HasSorted(stored, id)) && !s.noteIfJoined(id, pasted) {
+			if isExcluded(id) && (hasLeft(id) || !lists.HasSorted(stored, id)) && !s.noteIfJoined(id, pasted) {
 				found = true
 				if !lists.HasSorted(inEffect, id) {
 					later.Unsettled = append(later.Unsettled, id)
@@ -119,7 +119,7 @@ func (s *Snapshot) noteIfJoined(id cluster.NodeID, pasted *PartialMetadata) bool
 	hasCurrentTable := table != nil && table.Document.Complete && table.Document.Version >= version
 	switch isUnknown := s.Presence(id) == Unknown; {
 	case listed == Registered && (isUnknown || pasted.NodesVersion > uint64(version)):
-	case isUnknown && !hasCurrentTable && !listed.IsAbsent():
+	case isUnknown && !hasCurrentTable && !listed.IsExcluded():
 		s.Later.Unsettled = append(s.Later.Unsettled, id)
 	default:
 		return false

@@ -127,5 +127,6 @@ const (
 	RemovedOrUnknown Presence = "removed or unknown"
 )
 
-// IsAbsent reports whether the node is known to be disabled, or not to be registered.
-func (p Presence) IsAbsent() bool { return p != Unverified && p != Registered }
+// IsExcluded reports whether the node is known to be absent or disabled. In either case, a nodeset gets
+// no copies of its records from the node.
+func (p Presence) IsExcluded() bool { return p != Unverified && p != Registered }

@@ -41,10 +41,10 @@ func TestPresence_UsesPastedOutputOnlyIfDocumentIsUndecided(t *testing.T) {
 	}
 }
 
-func TestPresence_IsAbsentIfDisabledOrNotRegistered(t *testing.T) {
+func TestPresence_IsExcludedIfDisabledOrNotRegistered(t *testing.T) {
 	all := []Presence{Unverified, Registered, Disabled, Removed, Unknown, RemovedOrUnknown}
 	want := []Presence{Disabled, Removed, Unknown, RemovedOrUnknown}
-	if got := lists.Filter(all, Presence.IsAbsent); !slices.Equal(got, want) {
+	if got := lists.Filter(all, Presence.IsExcluded); !slices.Equal(got, want) {
 		t.Errorf("IsAbsent is true for %q, want %q", got, want)
 	}
 }

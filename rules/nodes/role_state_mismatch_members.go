@@ -92,9 +92,9 @@ func reportPastedWithoutRole(pass *diagnosis.Pass) (reported []cluster.NodeID) {
 	first := map[cluster.NodeID]*snapshots.Loglet{}
 	isNeeded := map[cluster.NodeID]bool{}
 	for _, loglet := range s.PastedLoglets() {
-		silent := lists.Filter(loglet.Nodeset, func(id cluster.NodeID) bool { return isSilent(id) || s.Presence(id).IsAbsent() })
+		silent := lists.Filter(loglet.Nodeset, func(id cluster.NodeID) bool { return isSilent(id) || s.Presence(id).IsExcluded() })
 		members := lists.Map(lists.SortedUnion(silent), s.Nodes.Member)
-		for _, id := range lists.Filter(silent, func(id cluster.NodeID) bool { return !s.Presence(id).IsAbsent() }) {
+		for _, id := range lists.Filter(silent, func(id cluster.NodeID) bool { return !s.Presence(id).IsExcluded() }) {
 			segments[id] = append(segments[id], lint.SegmentRange(loglet.ID, 0))
 			first[id] = cmp.Or(first[id], loglet)
 			isNeeded[id] = isNeeded[id] || cluster.MayBeWriteQuorum(members, loglet.Replication)

@@ -422,7 +422,7 @@ func (c *Capture) recordNewerNodeTable(tables *pasted.Output) {
 		return
 	}
 	gone := c.Nodes.Registered(func(node *snapshots.Node) bool {
-		return tables.Presence(node.ID).IsAbsent() && !c.Presence(node.ID).IsAbsent()
+		return tables.Presence(node.ID).IsExcluded() && !c.Presence(node.ID).IsExcluded()
 	})
 	if len(gone) == 0 {
 		return

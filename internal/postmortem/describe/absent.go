@@ -77,7 +77,7 @@ func (d *describer) describeMember(id cluster.NodeID) Member {
 // for the open, the sealed and the trimmed segments.
 func (d *describer) findAbsentMembers(isSelected func(cluster.LogID) bool) (found []AbsentMembers) {
 	isAbsent := cluster.OncePerNode(func(id cluster.NodeID) bool {
-		return d.snapshot.Presence(id).IsAbsent() || d.snapshot.Nodes.Member(id).WasNeverLogServer()
+		return d.snapshot.Presence(id).IsExcluded() || d.snapshot.Nodes.Member(id).WasNeverLogServer()
 	})
 	isAbsentOrSilent := cluster.OncePerNode(func(id cluster.NodeID) bool {
 		return isAbsent(id) || d.snapshot.Nodes.Member(id).AwaitsRole() && !d.evidence.MigratingMetadata
@@ -153,7 +153,7 @@ func (d *describer) completeMembers(described *Loglet, status *health.Status) {
 			member.Liveness = diagnosis.NodeLiveness(d.snapshot, status, node.ID)
 		}
 		isUnreadable := described.Quorums != nil && lists.HasSorted(described.Quorums.Unreadable, member.Node)
-		if d.snapshot.Presence(member.Node).IsAbsent() || isUnreadable && status.IsDataAtRisk() {
+		if d.snapshot.Presence(member.Node).IsExcluded() || isUnreadable && status.IsDataAtRisk() {
 			described.mayLackCopies = !isTrimmed
 		}
 		warning := d.memberWarning(member.Node)
@@ -196,7 +196,7 @@ func (d *describer) faultsElsewhere(loglet *Loglet, status *health.Status) (sent
 // absent, has lost its copies, lacks the log-server role, or has an unknown storage state. Otherwise
 // it returns "".
 func (d *describer) memberWarning(id cluster.NodeID) string {
-	if presence := d.snapshot.Presence(id); presence.IsAbsent() {
+	if presence := d.snapshot.Presence(id); presence.IsExcluded() {
 		return fmt.Sprintf(absenceWarnings[presence], id)
 	}
 	if member := d.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {

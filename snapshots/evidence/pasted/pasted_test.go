@@ -42,7 +42,7 @@ func summarize(output *Output) string {
 			summary += " sealed"
 		}
 		for _, id := range loglet.Nodeset {
-			if presence := output.Presence(id); presence.IsAbsent() {
+			if presence := output.Presence(id); presence.IsExcluded() {
 				summary += fmt.Sprintf(" (%v %s)", id, presence)
 			}
 		}
