@@ -25,6 +25,8 @@ type Answer struct {
 	Outcome outcome.Outcome
 	// Dir is the directory of the capture whose mistakes the answer may print, or "".
 	Dir string
+	// StepsCommand is the command line that prints the remediation plan for that capture, or "".
+	StepsCommand string
 }
 
 // NewAnswer returns an Answer whose JSON form is value and whose page is built by show. show
@@ -56,6 +58,7 @@ func (a Answer) WriteJSON(w io.Writer) error {
 // ToPage builds the page of the answer.
 func (a Answer) ToPage(t Options) *Page {
 	p := &Page{Options: t, CaptureDir: t.ReachableDir(a.Dir)}
+	p.StepsCommand = a.StepsCommand
 	if a.Outcome.IsTruncated { // the answer below rests on a part of the input
 		p.AddLine(Red.Span("NOT CHECKED"), ": ", escape.Sanitize(a.Outcome.Reason)).MarkHeadline(true)
 		p.AddBlankLine()

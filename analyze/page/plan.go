@@ -130,7 +130,12 @@ func (p *Page) AddPlanSection(title string, plan Plan) {
 }
 
 // AddStepsSection adds a section with the given title that lists the numbered steps, without
-// headings for their goals. It adds nothing if there are no steps.
+// headings for their goals. It adds nothing if there are no steps. The steps may be a selection from a
+// plan, so they are numbered anew, from 1.
 func (p *Page) AddStepsSection(title string, steps []actions.Step) {
+	steps = slices.Clone(steps)
+	for i := range steps {
+		steps[i].Number = i + 1
+	}
 	p.AddPlanSection(title, NewPlan(steps, nil))
 }

@@ -55,3 +55,15 @@ func TestRenderText_NeverWrapsCommands(t *testing.T) {
 		t.Errorf("want the unbroken command %d times in the text:\n%s", len(p.Blocks), got)
 	}
 }
+
+func TestAddStepsSection_NumbersSelectionFromOne(t *testing.T) {
+	steps := []actions.Step{{Number: 2, Do: message.New("Flush.")}, {Number: 5, Do: message.New("Trim.")}}
+	p := new(Page)
+	p.AddStepsSection("Steps", steps)
+	if got, want := strings.Join(strings.Fields(string(RenderText(p))), " "), "Steps 1. Flush. 2. Trim."; got != want {
+		t.Errorf("the section is %q, want %q", got, want)
+	}
+	if got := steps[0].Number; got != 2 {
+		t.Errorf("AddStepsSection() changed the number of the caller's step to %d, want 2", got)
+	}
+}

@@ -11,13 +11,18 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// PlanPointer tells the user how to get the remediation plan. Commands other than check print it
-// instead of the plan itself.
-var PlanPointer = page.Join(
-	"For the remediation, run ", page.Code.Span("restate-lint check --steps"), " on the capture.")
+// PlanPointer returns the sentence that tells the reader of p how to get the remediation plan. Commands
+// other than check print it instead of the plan itself. On a web page it has the path of the capture, if
+// that is known, because the reader has not typed the command.
+func PlanPointer(p *page.Page) page.RichText {
+	if p.IsWebPage && p.StepsCommand != "" {
+		return page.Join("For the remediation, run ", page.Code.Span(p.StepsCommand), ".")
+	}
+	return page.Join("For the remediation, run ", page.Code.Span("restate-lint check --steps"), " on the capture.")
+}
 
 // PlanPointerTask is the page.Block.Task of PlanPointer.
-const PlanPointerTask = "Run `restate-lint check --steps` on the capture."
+const PlanPointerTask = "Get the steps of the repair."
 
 // VisibleProblems returns the problems of r whose severity is at least t.MinSeverity. The results
 // are copies, from which the effects below that severity are removed.

@@ -23,13 +23,28 @@ func ShowsOlderMetadata(c Continuity, r Rewind) bool {
 
 // String returns the sentences that say what happened, what to keep, and what not to use.
 func (r Restore) String() string {
-	verb, cause, snapshots := "was restored", "", "are newer than the backup"
+	return wording.Capitalize(r.describeEvent()) + ". " + LostWritesCaveat(r.Since) + " " + r.banSnapshots()
+}
+
+// MarshalText implements encoding.TextMarshaler with the text of String.
+func (r Restore) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+
+// describeEvent returns the clause that says what happened.
+func (r Restore) describeEvent() string {
+	verb, cause := "was restored", ""
 	if !r.IsOfMetadata {
-		verb, cause, snapshots = "went back", ", as after a restore or a power cut without fsync", "contain lost writes"
+		verb, cause = "went back", ", as after a restore or a power cut without fsync"
 	}
-	return "The cluster " + verb + " to an earlier state" + wording.If(r.Count > 1, " "+wording.Count(r.Count, "time")) +
-		cause + wording.If(r.Unless != "", ", unless "+r.Unless) + ". " + LostWritesCaveat(r.Since) +
-		" Partition snapshots that " + snapshots + " " + SnapshotBan
+	return "the cluster " + verb + " to an earlier state" + wording.If(r.Count > 1, " "+wording.Count(r.Count, "time")) +
+		cause + wording.If(r.Unless != "", ", unless "+r.Unless)
+}
+
+// banSnapshots returns the sentence that says which snapshots must not be used.
+func (r Restore) banSnapshots() string {
+	if r.IsOfMetadata {
+		return "Partition snapshots that are newer than the backup " + SnapshotBan
+	}
+	return "Partition snapshots that contain lost writes " + SnapshotBan
 }
 
 // LostWritesCaveat returns the sentence that says what to keep after a cluster has lost a part of
@@ -44,14 +59,14 @@ const SnapshotBan = "must not be used, and remain a danger until new ones replac
 	"see restate-lint explain snapshot-ahead-of-log."
 
 // restoreWarning returns the value of Difference.RestoreWarning. Continuity and Rewind must be set.
-func (c *comparer) restoreWarning() string {
+func (c *comparer) restoreWarning() Restore {
 	isOlder := c.Has(OlderInStore) && !c.after.provenance.precedes(c.before.provenance)
 	if !isOlder && !c.hasRewind() {
-		return ""
+		return Restore{}
 	}
 	return Restore{
 		Count:        1,
 		IsOfMetadata: ShowsOlderMetadata(c.Continuity, c.Rewind),
 		Unless:       wording.If(!c.hasRewind(), "this export is outdated"),
-	}.String()
+	}
 }

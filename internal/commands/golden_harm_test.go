@@ -87,7 +87,7 @@ func TestGoldenCheck_NamesHarmInEveryState(t *testing.T) {
 							}
 						}
 						advice := reports["markdown"]
-						offersRepair := strings.Contains(advice, "Accepting repairs nothing") && strings.Contains(advice, "check --steps")
+						offersRepair := strings.Contains(advice, "Accepting does not repair the cluster") && strings.Contains(advice, "check --steps")
 						if state != "matching" && strings.Contains(advice, "restate-lint golden accept") && !offersRepair {
 							t.Errorf("--only %s: accepting is offered without the repair:\n%s", only, advice)
 						}

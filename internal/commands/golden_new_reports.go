@@ -126,7 +126,7 @@ func (n *newProblems) withoutProhibitions() *newProblems {
 // files, followed by a sentence on how to get the steps of the repair. It returns "" if there are
 // no problems.
 func (n *newProblems) formatAccepted() string {
-	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
+	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer(p)) }}
 	section := n.format(acceptedHeading)
 	return wording.If(section != "", section+n.style.Render(pointer))
 }

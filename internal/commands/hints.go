@@ -54,6 +54,13 @@ func (inv *invocation) stepsCommand() string {
 	return wording.If(escape.Sanitize(command) == command, command)
 }
 
+// stepsCommandFor returns the "check --steps" command line for the capture at the given paths. It returns
+// "" if that command could not read the input again, or if a path cannot be printed unchanged.
+func (inv *invocation) stepsCommandFor(paths ...string) string {
+	command := inv.formatCommand("check --steps", nil, paths)
+	return wording.If(inv.canRereadInput() && escape.Sanitize(command) == command, command)
+}
+
 // canRereadInput reports whether a suggested command could read the same input again. That is not
 // the case if a capture or the configuration came from standard input or a pipe.
 func (inv *invocation) canRereadInput() bool {

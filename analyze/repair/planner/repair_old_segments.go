@@ -355,7 +355,7 @@ var replicasHaveLostRecords = &precondition{
 		}
 		return actions.Action{Kind: actions.CaptureAgain, Do: args.Expand("Do not give up the segments of {log names} " +
 			"that only {nodes} had: the capture does not show that all partitions serve from an active replica. " +
-			"Look for the old {disk|disks} of {nodes}, and capture again after the other steps. " + exceptionClause +
+			"Look for the old {disk|disks} of {nodes}, and then capture again. " + exceptionClause +
 			"do not start {any} with an empty disk, and do not set {it|them} to provisioning. " +
 			"See `" + lostDiskGuideCommand + "`.")}
 	},

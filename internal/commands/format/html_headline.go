@@ -40,14 +40,19 @@ func splitHeadline(headline page.RichText) (split htmlHeadline) {
 }
 
 // headingLength returns the number of bytes of headline that belong in the heading. It prefers to
-// end the heading after a sentence, then after a clause, then after a word.
+// end the heading after a sentence, then after a clause, then after a word. A label such as "Not checked: "
+// says little, so it is the heading only if no later clause fits.
 func headingLength(headline string) int {
 	if len(headline) <= maxHeadingBytes {
 		return len(headline)
 	}
-	for _, separator := range []string{". ", "; ", ": ", ", ", " "} {
-		if i := strings.LastIndex(headline[:maxHeadingBytes], separator); i > 0 {
-			return i + len(separator)
+	const maxLabelBytes = 25
+	for _, end := range []struct {
+		separator string
+		after     int
+	}{{". ", 0}, {"; ", 0}, {": ", maxLabelBytes}, {", ", maxLabelBytes}, {": ", 0}, {" ", 0}} {
+		if i := strings.LastIndex(headline[:maxHeadingBytes], end.separator); i > end.after {
+			return i + len(end.separator)
 		}
 	}
 	return len(headline) // a single word cannot be split

@@ -20,7 +20,7 @@ func addPlanOrPointer(p *page.Page, steps []actions.Step) {
 	if p.ShowAll || p.IsWebPage {
 		p.AddStepsSection("Remediation for the current state", steps)
 	} else if len(steps) > 0 {
-		p.AddLine(report.PlanPointer)
+		p.AddLine(report.PlanPointer(p))
 		p.AddStepsSection(savingStepsTitle, planner.SavingSteps(steps))
 	}
 }

@@ -62,7 +62,10 @@ func addReplicationAnswer(p *page.Page, r *ReplicationReport) {
 	case answer == health.Undecided && r.Obstacle == health.PossibleDataLoss:
 		diagnosis.AddGateAnswer(p, answer, "the change can move replicas, which may have the last copy of some records. "+
 			r.objection.String())
-		p.AddLine(report.PlanPointer).Task = report.PlanPointerTask
+		p.AddLine(report.PlanPointer(p)).Task = report.PlanPointerTask
+	case r.Obstacle == health.UnassessedError:
+		diagnosis.AddGateAnswer(p, answer, "changing the replication may not be safe. "+diagnosis.UnassessedErrorReason)
+		p.AddLine(report.PlanPointer(p)).Task = report.PlanPointerTask
 	case answer == health.Undecided:
 		why := wording.JoinNonEmpty(" ", "the capture is incomplete.", r.objection.String())
 		diagnosis.AddGateAnswer(p, answer, why)
@@ -73,7 +76,7 @@ func addReplicationAnswer(p *page.Page, r *ReplicationReport) {
 		}
 		diagnosis.AddGateAnswer(p, answer, "do not change the replication "+when+". "+
 			"The change seals all logs, and can move replicas. "+r.objection.String())
-		p.AddLine(report.PlanPointer).Task = report.PlanPointerTask
+		p.AddLine(report.PlanPointer(p)).Task = report.PlanPointerTask
 	default:
 		diagnosis.AddGateAnswer(p, answer, "the cluster cannot provide that replication.")
 	}

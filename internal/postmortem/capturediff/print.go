@@ -29,12 +29,14 @@ func addDiff(p *page.Page, diff *Diff) {
 	report.AddLegend(p, diff.NodeNames, diff.After.Unresponsive)
 	p.AddBlankLine()
 	statediff.AddWarnings(p, diff.Difference)
-	if diff.BeforeVerdict.WithCaveats() == diff.AfterVerdict.WithCaveats() {
-		addAlignedVerdict(p, "Before and after:", diff.AfterVerdict).MarkHeadline(diff.AfterVerdict.Severity == lint.Error)
-	} else {
+	label := "Before and after:"
+	if diff.BeforeVerdict.WithCaveats() != diff.AfterVerdict.WithCaveats() {
 		addAlignedVerdict(p, "Before:", diff.BeforeVerdict)
-		addAlignedVerdict(p, "After:", diff.AfterVerdict).MarkHeadline(diff.AfterVerdict.Severity == lint.Error)
+		label = "After:"
 	}
+	// On a page, a restore is the only heading.
+	isAlarm := diff.AfterVerdict.Severity == lint.Error && !diff.MayBeRestored()
+	addAlignedVerdict(p, label, diff.AfterVerdict).MarkHeadline(isAlarm)
 	report.AddMeanwhile(p, diff.Prohibition)
 	hasChanges := diff.HasChanges()
 	p.RefersToAll = hasChanges // the lists of changes are cut off

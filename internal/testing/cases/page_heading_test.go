@@ -143,7 +143,7 @@ func TestPage_BeginsWithFirstThingToDo(t *testing.T) {
 		{"step with a vague title", "upgrade --to 1.8.2", data + "data-directories/wal-dir-not-copied.tar.gz",
 			"First: Capture the cluster again, and rerun restate-lint upgrade."},
 		{"survey", "removable --survey", examples + "outage.tar.gz",
-			"First: Run <code>restate-lint check --steps</code> on the capture."},
+			"First: Get the steps of the repair."},
 		{"lost evidence", "whatif --replication 3", data + "lost-evidence/loglet_workers-timed-out.tar.gz",
 			"First: Ask again on a full capture."},
 		{"healthy", "check", examples + "healthy.tar.gz", ""},
@@ -158,10 +158,10 @@ func TestPage_BeginsWithFirstThingToDo(t *testing.T) {
 		{"series that ends repaired", "check", examples + "history/...", ""},
 		{"gate during an outage", "whatif --without N1", examples + "outage.tar.gz", "First: Bring N2 and N3 back."},
 		{"failure that has not happened", "whatif --all --without N1,N2", examples + "healthy.tar.gz", ""},
-		{"blocked removal", "removable N4", examples + "removed-node/before", "First: Move the work off N4."},
+		{"blocked removal", "removable N4", examples + "removed-node/before", "First: Keep new log segments off N4."},
 		{"blocked upgrade", "upgrade --to 1.8.2", examples + "removed-node/after", "First: Create snapshots and trim the logs."},
 		{"diff", "diff", examples + "removed-node/before " + examples + "removed-node/after",
-			"First: Run <code>restate-lint check --steps</code> on the capture."},
+			"First: Get the steps of the repair."},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			args := append(strings.Fields(test.command), "--format=html")
