@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,11 +30,14 @@ type newProblems struct {
 	captures          int // the number of calls of add, with or without a golden file
 }
 
-// A problemKey identifies an entry of newProblems. The field findings encodes the severity of the
-// problem and the fingerprints of its findings. In newProblems.byTitle, the field scope is the
-// problem's title. In newProblems.bySeries, it is the name of the capture, with any date replaced
-// by a placeholder (see dated.Name.Series).
-type problemKey struct{ findings, scope string }
+// A problemKey identifies an entry of newProblems. The field findings is a hash of the severity of the
+// problem and the fingerprints of its findings, which can be many. In newProblems.byTitle, the field
+// scope is the problem's title. In newProblems.bySeries, it is the name of the capture, with any date
+// replaced by a placeholder (see dated.Name.Series).
+type problemKey struct {
+	findings [sha256.Size]byte
+	scope    string
+}
 
 // A newProblem is one problem with the names of all captures that have it. Its text is rendered for
 // the first of these captures.
@@ -84,7 +88,8 @@ func (n *newProblems) add(c *checkreport.Entry) {
 // record adds the named capture to the entry for the problem with the given identity and title, and
 // returns that entry. It creates the entry if necessary, and the caller must then set its text.
 func (n *newProblems) record(capture, identity, title string) *newProblem {
-	inSeries, inFleet := problemKey{identity, capture}, problemKey{identity, title}
+	hash := sha256.Sum256([]byte(identity))
+	inSeries, inFleet := problemKey{hash, capture}, problemKey{hash, title}
 	if name, isDated := dated.Parse(capture); isDated {
 		inSeries.scope = name.Series
 	}
