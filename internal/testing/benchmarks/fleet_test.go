@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 	"testing/fstest"
@@ -102,7 +103,25 @@ func BenchmarkFleet(b *testing.B) {
 			maxMemory: maxMemory,
 		}.run(b)
 	}
-	// A new report stays in memory until all its possible predecessors are known.
-	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments), 4.5, 3.8) })
-	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture), 2.9, 1.6) })
+	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments), 3.3, 1.5) })
+	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture), 2.4, 1.5) })
+}
+
+// BenchmarkFolder is BenchmarkMainJob for a folder of ordinary captures. The fixed cost of all rules and
+// of the health dominates such a small capture, and the script reads only two of its files.
+func BenchmarkFolder(b *testing.B) {
+	node, err := exec.LookPath("node")
+	if err != nil {
+		b.Skip("Node.js is not installed")
+	}
+	b.Setenv("GOMAXPROCS", "2") // memory grows with the number of workers
+	compareWithScript := func(b *testing.B, captures string, absent bool, maxTime float64) {
+		script := command{node, "testdata/absent-nodes-in-folder.js", filepath.Dir(captures)}
+		if list, passes := outputOf(b, script); !passes || (len(list) > 0) != absent {
+			b.Fatalf("the folder has absent members: %t, but the script passes: %t, and lists: %.200s", absent, passes, list)
+		}
+		comparison{subject: restateLint(b, "check", captures), reference: script, maxTime: maxTime}.run(b)
+	}
+	b.Run("1000 exports", func(b *testing.B) { compareWithScript(b, writeDirectories(b, 1000, twoDocuments), true, 5.4) })
+	b.Run("300 full captures", func(b *testing.B) { compareWithScript(b, writeArchives(b, 300, fullCapture), false, 8) })
 }

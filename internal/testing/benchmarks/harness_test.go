@@ -142,8 +142,9 @@ func (c comparison) run(b *testing.B) {
 
 func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
 
-// usage is the cost of one process: its CPU time (user and system) and its peak resident memory.
-type usage struct{ seconds, peakMB float64 }
+// usage is the cost of one process: its CPU time (user and system), its peak resident memory, and the
+// size of what it printed.
+type usage struct{ seconds, peakMB, printedMB float64 }
 
 // measure runs c once and returns its cost.
 //
@@ -154,7 +155,7 @@ func measure(b *testing.B, c command) (u usage) {
 	launcher := helper("launch", c...)
 	output, err := exec.Command(launcher[0], launcher[1:]...).CombinedOutput()
 	if err == nil {
-		_, err = fmt.Sscan(string(output), &u.seconds, &u.peakMB)
+		_, err = fmt.Sscan(string(output), &u.seconds, &u.peakMB, &u.printedMB)
 	}
 	if err != nil {
 		b.Fatalf("%v failed: %v: %s", c, err, output)
@@ -178,8 +179,8 @@ func mustAccept(b *testing.B, store, captures string) {
 // mayBeUnchecked precedes a command whose input is damaged on purpose, so that it exits with 3.
 const mayBeUnchecked = "may-be-unchecked"
 
-// launch runs a command, and prints its CPU time in seconds and its peak memory in MB. Exit code 1
-// is not an error, because restate-lint uses it for findings, unless the command was to accept them.
+// launch runs a command, and prints the fields of its usage. Exit code 1 is not an error, because
+// restate-lint uses it for findings, unless the command was to accept them.
 func launch(arguments []string) error {
 	tolerated := 1
 	if arguments[0] == mayBeUnchecked {
@@ -196,7 +197,7 @@ func launch(arguments []string) error {
 	if runtime.GOOS != "darwin" { // other systems report kilobytes
 		peakBytes *= 1024
 	}
-	_, err = fmt.Println((state.UserTime() + state.SystemTime()).Seconds(), peakBytes/(1<<20))
+	_, err = fmt.Println((state.UserTime() + state.SystemTime()).Seconds(), peakBytes/(1<<20), float64(len(output))/(1<<20))
 	return err
 }
 
