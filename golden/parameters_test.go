@@ -132,7 +132,7 @@ func TestEncode_ParametersSurviveDecoding(t *testing.T) {
 	g.Members.Logs[0].Segments[1].Placement.Replication = cluster.Replication{Zone: 2}
 	file := g.Encode()
 	want := `"replications": {"{node: 2}": "0_0 0_2-2_1", "{zone: 2}": "0_1"},` + "\n" +
-		`  "sequencers": {"N1:1": "0_0 2_1", "N2:1": "0_1", "N3:1": "0_2-2_0"},`
+		`  "sequencers": {"N1:1": "0_0 2_1", "N2:1": "0_1", "N3:1": "0_2-2_0"}`
 	if !bytes.Contains(file, []byte(want)) {
 		t.Errorf("the file lacks %s:\n%s", want, file)
 	}

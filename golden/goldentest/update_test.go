@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/goldentest"
@@ -113,6 +114,22 @@ func (c *checkout) files() map[string]string {
 		return err
 	}))
 	return contents
+}
+
+func TestRun_UpdateKeepsFileWithAnotherOrderOfKeys(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t, "captures")
+	path := c.path("goldens/captures/prod.golden.json")
+	c.write(path, gjson.GetBytes(testpath.ReadFile(t, path), `@pretty:{"sortKeys":true}`).Raw)
+	before := c.files()
+	for _, flags := range [][]string{nil, {"-update"}} {
+		if output, passed := c.goTest(flags...); !passed {
+			t.Errorf("go test %v fails:\n%s", flags, output)
+		}
+		if diff := cmp.Diff(before, c.files()); diff != "" {
+			t.Errorf("go test %v changed files (-before +after):\n%s", flags, diff)
+		}
+	}
 }
 
 // In each row, staging has also gained an error, which an update would accept.
