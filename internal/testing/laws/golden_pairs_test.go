@@ -30,7 +30,8 @@ type realExport struct {
 	file, oldFile *golden.Golden
 }
 
-var linesSinceVersion8 = regexp.MustCompile(`(?m)^  "(base_lsns|nodes_modified_at|replications|sequencers)".*\n`)
+// linesSinceVersion8 includes the comma before each line, because the last line has none after it.
+var linesSinceVersion8 = regexp.MustCompile(`,\n  "(base_lsns|nodes_modified_at|replications|sequencers)".*[^,\n]`)
 
 // realExports returns the distinct exports that can be checked, including those in full captures.
 func realExports(t *testing.T) (exports []realExport) {
