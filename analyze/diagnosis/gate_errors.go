@@ -1,13 +1,6 @@
 package diagnosis
 
-import (
-	"slices"
-
-	"restate-lint/analyze/health"
-	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/base/lists"
-	"restate-lint/snapshots/cluster"
-)
+import "restate-lint/analyze/lint"
 
 // UnassessedErrorReason explains the obstacle health.UnassessedError.
 const UnassessedErrorReason = "The capture has an error, and only a full capture shows its effect."
@@ -31,17 +24,4 @@ func (r *Result) HasUnassessedError(isSimulated func(*lint.Finding) bool) bool {
 		}
 	}
 	return false
-}
-
-// unlessErrorIsUnassessed returns the decision on stopping the nodes ids. If that decision implies that
-// the cluster can spare them, but HasUnassessedError is true, it returns the answer "unknown" instead.
-func (r *Result) unlessErrorIsUnassessed(decision health.Decision, ids []cluster.NodeID) health.Decision {
-	canSpare := slices.Contains([]health.Obstacle{"", health.NoLiveState, health.CannotRestart}, decision.Obstacle)
-	isReasonForRefusal := func(f *lint.Finding) bool {
-		return decision.Obstacle == health.CannotRestart && lists.Overlap(f.Unstartable, ids)
-	}
-	if canSpare && r.HasUnassessedError(isReasonForRefusal) {
-		return health.Decision{Answer: health.Undecided, Obstacle: health.UnassessedError, Loss: decision.Loss}
-	}
-	return decision
 }

@@ -75,13 +75,13 @@ const (
 	// AbsentNode means that one of the nodes to be stopped is removed or unknown. Its server may be
 	// running under a new id.
 	AbsentNode Obstacle = "absent-node"
+	// UnassessedError means that the capture lacks live state, and has an error whose effect on the change
+	// only live state would show. Assuming a healthy cluster does not lift this obstacle.
+	UnassessedError Obstacle = "unassessed-error"
 	// CannotRestart means that the cluster can do without the nodes, but that one of them would fail
 	// to start again. This is not a RestartBan: the node may be stopped permanently, or be restarted
 	// once the cause is fixed.
 	CannotRestart Obstacle = "cannot-restart"
-	// UnassessedError means that the capture lacks live state, and has an error whose effect on the change
-	// only live state would show. Assuming a healthy cluster does not lift this obstacle.
-	UnassessedError Obstacle = "unassessed-error"
 	// NoLiveState means that nothing in the capture speaks against the change, but that it lacks live
 	// state. See Status.NeedsLiveState.
 	NoLiveState Obstacle = "no-live-state"
@@ -108,6 +108,8 @@ type StopContext struct {
 	IsUnchecked   bool // the nodesets of the capture could not be checked, or a rule did not run
 	IsAbsent      bool // one of the nodes is not registered
 	IsUnstartable bool // one of the nodes is running, but would fail to start again
+	// HasUnassessedError is true if the obstacle UnassessedError applies.
+	HasUnassessedError bool
 	// MayHoldLastCopies is Status.MayHoldLastCopies for the nodes.
 	MayHoldLastCopies bool
 	// NeedsLiveState is Status.NeedsLiveState for a gate. It is false for a mere prediction, such as
@@ -351,6 +353,7 @@ var stopCriteria = []criterion{
 	{GroundUnchecked, Undecided, MissingEvidence,
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
+	{GroundNoLiveState, Undecided, UnassessedError, func(s *proposedStop) bool { return s.HasUnassessedError }, nil},
 	// CannotRestart tells the operator that a permanent stop is safe, so this row must come after
 	// every row that answers Undecided. Only the next two rows may follow it, because whatif does not
 	// call the permanent stop safe while one of them applies.
