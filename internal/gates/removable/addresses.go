@@ -23,16 +23,24 @@ import (
 
 // applyManifest replaces the captured list of addresses of each node for which a manifest sets one.
 // servers has the definition with which the manifest starts each node.
+//
+// If the manifest takes a list from a variable or a secret, the captured list may or may not stay. It can
+// then still block the change, but no longer proves that the change is harmless.
 func (r *removalChecker) applyManifest(servers map[cluster.NodeID]*serverconfig.Server) {
 	values := make(map[cluster.NodeID][]string)
 	for id, server := range servers {
 		if server.Get(evidence.SettingMetadataAddresses) != nil {
 			values[id] = server.Strings(evidence.SettingMetadataAddresses)
+		} else if captured, ok := r.addresses[id]; ok && server.Has(evidence.SettingMetadataAddresses) {
+			captured.HasOnlyNodes = false
+			r.addresses[id] = captured
 		}
 	}
 	planned := r.status.Evidence().MatchMetadataAddresses(values)
 	r.listedInManifest = slices.Sorted(maps.Keys(planned))
+	harmed := r.clientsOfNonServers()
 	maps.Copy(r.addresses, planned)
+	r.correctedByManifest = lists.Without(harmed, r.clientsOfNonServers())
 }
 
 // isBuiltInServer reports whether the given node has the metadata-server role, and the cluster does
@@ -63,14 +71,10 @@ func (r *removalChecker) stayingNodes(match func(cluster.NodeID, sim.MetadataAdd
 	}))
 }
 
-// addAddressBlocker adds a blocker if a node that stays could fail to start once the node id has left,
-// or has dropped the metadata-server role.
-func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluster.NodeID) {
-	if len(r.addresses) == 0 {
-		return
-	}
-	exiting := r.clientsOfNonServers(id)
-	stranded := lists.Without(r.strandedClients(id), exiting)
+// addAddressBlocker adds a blocker for the nodes that stay, and could then fail to start. exiting and
+// stranded are results of clientsOfNonServers and strandedClients.
+func addAddressBlocker(blockers *blockerSummaries, exiting, stranded []cluster.NodeID) {
+	stranded = lists.Without(stranded, exiting)
 	message := wording.JoinNonEmpty("; ",
 		wording.If(len(exiting) > 0, wording.JoinAnd(exiting)+" could exit at startup, "+
 			"because metadata-client.addresses lists a node that would run without the metadata-server role"),
@@ -82,12 +86,8 @@ func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluste
 }
 
 // clientsOfNonServers returns the staying nodes whose addresses include a node that will run without
-// the metadata-server role. It returns nil unless the node id stays and drops that role, because a
-// listed node that has stopped does no harm.
-func (r *removalChecker) clientsOfNonServers(id cluster.NodeID) []cluster.NodeID {
-	if !slices.Contains(r.demoted, id) {
-		return nil
-	}
+// the metadata-server role. A listed node that has stopped does no harm.
+func (r *removalChecker) clientsOfNonServers() []cluster.NodeID {
 	keepsRunning := func(other cluster.NodeID) bool { return r.status.IsUp(other) && !slices.Contains(r.removed, other) }
 	return r.stayingNodes(func(_ cluster.NodeID, addresses sim.MetadataAddresses) bool {
 		return lists.Overlap(slices.Concat(addresses.Servers, addresses.NonServers), r.demoted) ||
@@ -99,7 +99,7 @@ func (r *removalChecker) clientsOfNonServers(id cluster.NodeID) []cluster.NodeID
 // addresses lead to no running metadata server that stays, if the server id leaves or drops that role.
 // If several servers leave, a client counts only for those that it lists, and for itself.
 func (r *removalChecker) strandedClients(id cluster.NodeID) []cluster.NodeID {
-	if !r.isBuiltInServer(id) {
+	if len(r.addresses) == 0 || !r.isBuiltInServer(id) {
 		return nil
 	}
 	unusable := append(r.unusableServers(), id)

@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -125,14 +126,21 @@ func ownList(t *testing.T, id cluster.NodeID, listed ...cluster.NodeID) given.Fa
 type addressOutcome struct {
 	answer health.Answer
 	// replaced and checked are the nodes whose lists a step replaces, or asks the operator to check.
-	replaced, checked string
+	// restarted are those that a step restarts only to give them the list of a manifest.
+	replaced, checked, restarted string
 }
 
 var replacedPattern = regexp.MustCompile(`eplace metadata-client\.addresses of (.*) with the addresses of`)
 
 func addressOutcomeOf(report *RemovalReport) (outcome addressOutcome) {
 	outcome.answer, _ = report.Decide()
+	if report.RoleChange == nil {
+		return outcome
+	}
 	for _, step := range report.RoleChange.Steps {
+		if strings.Contains(step.Do.String(), "Apply the manifest") {
+			outcome.restarted += wording.JoinAnd(step.Args.Nodes)
+		}
 		if match := replacedPattern.FindStringSubmatch(step.Do.String()); match != nil {
 			outcome.replaced += match[1]
 		}
@@ -193,26 +201,65 @@ func TestAddressBlocker_DroppedRole_Decisions(t *testing.T) {
 	}
 }
 
+// N5 drops a role other than metadata-server, which takes a restart. N3 lacks that role.
+func TestAddressBlocker_OtherRoles_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want addressOutcome
+	}{
+		{"all list only servers", listsAddresses(t, 1, 5), addressOutcome{answer: health.Yes}},
+		{"all list N3", listsAddresses(t, 1, 3), addressOutcome{answer: health.No, replaced: allNodes}},
+		{"a client lists only N5", listsAddresses(t, 5), addressOutcome{answer: health.Yes}},
+		{"settings not captured", nil, addressOutcome{answer: health.Yes}},
+	} {
+		for _, role := range lists.Without(cluster.Roles, []cluster.Role{cluster.RoleMetadataServer}) {
+			t.Run(row.name+"/"+string(role), func(t *testing.T) {
+				capture := given.Cluster(t, drained(5), clientN3, row.fact)
+				report, err := NewRoleReport("", capture, invariant.IdleRules(), []cluster.Role{role}, []string{"N5"})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if got := addressOutcomeOf(report); got != row.want {
+					t.Errorf("the outcome is %+v, want %+v", got, row.want)
+				}
+			})
+		}
+	}
+}
+
 // A compose file takes the metadata-server role from N5, and sets the lists of some nodes.
 func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 	type ids = []cluster.NodeID
 	all := ids{1, 2, 3, 4, 5}
+	listOf := func(listed ...cluster.NodeID) string {
+		return given.Cluster(t, listsAddresses(t, listed...)).Live.SettingOf(1, evidence.SettingMetadataAddresses).Value
+	}
+	yes := func(checked, restarted string) addressOutcome {
+		return addressOutcome{answer: health.Yes, checked: checked, restarted: restarted}
+	}
+	replaces := func(nodes string) addressOutcome { return addressOutcome{answer: health.No, replaced: nodes} }
+	const others = "N1, N2, N3 and N4"
 	for _, row := range []struct {
-		name             string
-		captured, listed ids
-		setOn            ids
-		want             addressOutcome
+		name     string
+		captured ids
+		value    string
+		setOn    ids
+		want     addressOutcome
 	}{
-		{"it corrects all lists", ids{1, 5}, ids{1, 2}, all, addressOutcome{answer: health.Yes}},
-		{"it corrects some lists", ids{1, 5}, ids{1, 2}, ids{1, 2, 5}, addressOutcome{answer: health.No, replaced: "N3 and N4"}},
-		{"it sets no list", ids{1, 5}, nil, nil, addressOutcome{answer: health.No, replaced: allNodes}},
-		{"it adds the node to a list", ids{1, 2}, ids{1, 5}, ids{3}, addressOutcome{answer: health.No, replaced: "N3"}},
-		{"it empties the list of the node", ids{1, 2}, nil, ids{5}, addressOutcome{answer: health.No, replaced: "N5"}},
-		{"it sets a Service", ids{1, 5}, ids{9}, all, addressOutcome{answer: health.Yes, checked: allNodes}},
+		{"it keeps good lists", ids{1, 2}, listOf(1, 2), all, yes("", "")},
+		{"it corrects all lists", ids{1, 5}, listOf(1, 2), all, yes("", others)},
+		{"it corrects some lists", ids{1, 5}, listOf(1, 2), ids{1, 2, 5}, replaces("N3 and N4")},
+		{"it sets no list", ids{1, 5}, "", nil, replaces(allNodes)},
+		{"it adds the node to a list", ids{1, 2}, listOf(1, 5), ids{3}, replaces("N3")},
+		{"it empties the list of the node", ids{1, 2}, listOf(), ids{5}, replaces("N5")},
+		{"it sets a Service", ids{1, 5}, listOf(9), all, yes(allNodes, others)},
+		{"a variable replaces good lists", ids{1, 2}, "${ADDRESSES}", ids{2, 3}, yes("N2 and N3", "")},
+		{"a variable replaces harmful lists", ids{1, 5}, "${ADDRESSES}", all, replaces(allNodes)},
+		{"a list is malformed", ids{1, 5}, strings.TrimSuffix(listOf(1, 2), "]"), all, addressOutcome{answer: health.Undecided}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			capture := given.Cluster(t, drained(5), listsAddresses(t, row.captured...))
-			list := given.Cluster(t, listsAddresses(t, row.listed...)).Live.SettingOf(1, evidence.SettingMetadataAddresses).Value
 			compose := "services:\n"
 			for _, id := range all {
 				variables := fmt.Sprintf("RESTATE_NODE_NAME: %q", capture.Nodes.Get(id).Name)
@@ -220,7 +267,7 @@ func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 					variables += `, RESTATE_ROLES: '["admin","http-ingress","log-server","worker"]'`
 				}
 				if slices.Contains(row.setOn, id) {
-					variables += ", RESTATE_METADATA_CLIENT__ADDRESSES: '" + list + "'"
+					variables += ", RESTATE_METADATA_CLIENT__ADDRESSES: '" + row.value + "'"
 				}
 				compose += fmt.Sprintf("  %v: {image: restatedev/restate, environment: {%s}}\n", id, variables)
 			}
@@ -232,8 +279,15 @@ func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := addressOutcomeOf(report); got != row.want {
+			got := addressOutcomeOf(report)
+			if got != row.want {
 				t.Errorf("the outcome is %+v, want %+v", got, row.want)
+			}
+			if got.answer == health.No && strings.HasPrefix(row.value, "[") {
+				last := report.RoleChange.Steps[len(report.RoleChange.Steps)-1]
+				if text := last.Command.String(); !strings.Contains(text, "removable MANIFEST") {
+					t.Errorf("the plan ends with %s, want a question about the manifest", text)
+				}
 			}
 		})
 	}

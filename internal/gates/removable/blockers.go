@@ -78,7 +78,8 @@ type removalChecker struct {
 	data       partitionData
 	addresses  map[cluster.NodeID]sim.MetadataAddresses
 	// listedInManifest are the nodes whose addresses come from a manifest, in ascending order.
-	listedInManifest []cluster.NodeID
+	// correctedByManifest are those of them whose captured list would make some starts fail.
+	listedInManifest, correctedByManifest []cluster.NodeID
 	// removed lists the nodes that leave the cluster together, and demoted the nodes that stay but lose
 	// the metadata-server role. If both are empty, each node is evaluated as the only one to leave.
 	removed, demoted []cluster.NodeID
@@ -144,7 +145,7 @@ func (r *removalChecker) stateBlockers(node *snapshots.Node) (blockers blockerSu
 	blockers.addIf(r.capture.MetadataStore.IsExternal && isRefusedAsMember(node), BlockedByMetadataRole,
 		"the metadata store is external, "+
 			"but restatectl refuses to remove a former member with the metadata-server role")
-	r.addAddressBlocker(&blockers, node.ID)
+	addAddressBlocker(&blockers, nil, r.strandedClients(node.ID))
 	return blockers
 }
 

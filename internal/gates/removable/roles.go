@@ -50,7 +50,7 @@ type RoleLoss struct {
 // Measured with Restate 1.8.1: a voter that restarts without the metadata-server role stays a
 // voter, so the store lost its quorum after two of three restarts.
 var blockersByRole = map[cluster.Role][]BlockerKind{
-	cluster.RoleMetadataServer: {BlockedByMetadataMembership, BlockedByMetadataAddress},
+	cluster.RoleMetadataServer: {BlockedByMetadataMembership},
 	cluster.RoleLogServer: {
 		BlockedByStorageState, BlockedByOpenNodeset, BlockedBySealedNodeset, BlockedByTrimmedNodeset,
 	},
@@ -201,10 +201,17 @@ func (r *removalChecker) evaluateRoleLosses(losses []RoleLoss) {
 			shortages[role] = r.roleShortages(role, lists.SortedUnion(r.removed, ids))
 		}
 	}
+	exiting := r.clientsOfNonServers()
 	for i := range losses {
 		loss := &losses[i]
-		blockers := lists.Filter(r.collectBlockers(loss.Node), loss.isBlockedBy)
-		for _, role := range lists.Filter(loss.Roles, r.capture.Nodes.Get(loss.Node).HasRole) {
+		held := lists.Filter(loss.Roles, r.capture.Nodes.Get(loss.Node).HasRole)
+		blockers := blockerSummaries(lists.Filter(r.collectBlockers(loss.Node), loss.isBlockedBy))
+		if slices.Contains(r.demoted, loss.Node) {
+			addAddressBlocker(&blockers, exiting, r.strandedClients(loss.Node))
+		} else if len(held) > 0 && len(r.demoted) == 0 { // dropping any role takes a restart
+			addAddressBlocker(&blockers, exiting, nil)
+		}
+		for _, role := range held {
 			blockers = append(blockers, shortages[role]...)
 		}
 		loss.Verdict = r.verdictFor(loss.Node, blockers)

@@ -19,7 +19,7 @@ import (
 func (r *removalChecker) planRoleLosses(change *RoleChange, isAllowed bool) []actions.Step {
 	losses := change.Nodes
 	if isAllowed {
-		return r.distributeSteps(nil, nil, r.dropActions(losses), nil)
+		return r.distributeSteps(nil, nil, slices.Concat(r.rolloutActions(losses), r.dropActions(losses)), nil)
 	} else if !canPlanRemoval(r.capture) {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (r *removalChecker) planRoleLosses(change *RoleChange, isAllowed bool) []ac
 			retire.Roles(r.capture.Snapshot, r.references, r.references.Lookup(node.ID), loss.Roles))
 		blockers = append(blockers, loss.Blockers...)
 	}
-	ending := slices.Concat(r.checked.RestartBans.Stated().Repairs(), recheckRoleActions(losses))
+	ending := slices.Concat(r.checked.RestartBans.Stated().Repairs(), r.recheckRoleActions(losses))
 	all := nodesLosing(losses, cluster.Roles...)
 	awaitsRepair := change.restarts.isRefused()
 	if r.needsLiveState && len(blockers) == 0 && !awaitsRepair { // only ask again
@@ -50,6 +50,19 @@ func (r *removalChecker) planRoleLosses(change *RoleChange, isAllowed bool) []ac
 	shared := slices.Concat(capacityActions(blockers), r.addressActions(blockers), r.metadataReplacements(r.demoted),
 		r.repositoryActions(all, goals), ending)
 	return r.distributeSteps(nil, repairs, shared, goals)
+}
+
+// rolloutActions returns the restart of the nodes that keep their roles, but need the addresses that the
+// manifest gives them.
+func (r *removalChecker) rolloutActions(losses []RoleLoss) actions.List {
+	ids := lists.Without(r.correctedByManifest, nodesLosing(losses, cluster.Roles...))
+	if len(ids) == 0 {
+		return nil
+	}
+	restart := actions.RestartWithChange.For(message.Nodes(ids...))
+	restart.Do = restart.Args.Expand(
+		"Apply the manifest to {nodes}, to correct metadata-client.addresses. Restart {that node|one node at a time}.")
+	return actions.List{restart}
 }
 
 // dropActions returns the restarts that drop the roles of losses. Nodes that drop the same roles share
@@ -69,8 +82,8 @@ func (r *removalChecker) dropActions(losses []RoleLoss) (list actions.List) {
 		}
 		if served := lists.Filter(args.Roles, isStatelessRole); len(served) > 0 {
 			drop.Preconditions = append(drop.Preconditions, actions.Instruction{Text: message.New(
-				"Point the clients, load balancers and health probes that use the {} port of {} at nodes that keep the role.",
-				wording.JoinOr(served), args.Nodes)})
+				"Point the clients, load balancers and health probes that use the {} port of {} "+
+					"at nodes that keep the role.", wording.JoinOr(served), args.Nodes)})
 		}
 		list = append(list, drop)
 	}
@@ -78,10 +91,18 @@ func (r *removalChecker) dropActions(losses []RoleLoss) (list actions.List) {
 }
 
 // recheckRoleActions returns the actions that ask about losses again. Each asks about all nodes that
-// lose its roles, because the cluster may be able to spare each of them, but not all.
-func recheckRoleActions(losses []RoleLoss) (list actions.List) {
-	for _, roles := range lists.GroupBy(cluster.Roles, func(role cluster.Role) string { return fmt.Sprint(nodesLosing(losses, role)) }) {
-		list = append(list, actions.RecheckRemovable.UnlessEmpty(message.Args{Nodes: nodesLosing(losses, roles...), Roles: roles})...)
+// lose its roles, because the cluster may be able to spare each of them, but not all. If a manifest sets
+// addresses, the answer depends on them, so one action asks about that manifest.
+func (r *removalChecker) recheckRoleActions(losses []RoleLoss) (list actions.List) {
+	losers := func(role cluster.Role) string { return fmt.Sprint(nodesLosing(losses, role)) }
+	for _, roles := range lists.GroupBy(cluster.Roles, losers) {
+		args := message.Args{Nodes: nodesLosing(losses, roles...), Roles: roles}
+		list = append(list, actions.RecheckRemovable.UnlessEmpty(args)...)
+	}
+	if len(r.listedInManifest) > 0 {
+		list = list[:1]
+		list[0].Do = message.New("Check whether the manifest can be applied now.")
+		list[0].Command = message.New("restate-lint removable MANIFEST " + actions.NewCapture)
 	}
 	return list
 }

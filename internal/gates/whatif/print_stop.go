@@ -221,6 +221,12 @@ func addRestartCaveats(p *page.Page, result *WhatIf) {
 	if critical := result.After.CriticalNodes(); len(critical) > 0 {
 		p.AddLine("Meanwhile, keep ", nameServers(result.Before, critical...), " running.")
 	}
+	addresses := result.Before.Evidence().MetadataAddresses()
+	mayExit := func(id cluster.NodeID) bool { return slices.ContainsFunc(addresses[id].NonServers, result.After.IsUp) }
+	if ids := lists.Filter(result.AssumedDown, mayExit); len(ids) > 0 {
+		p.AddLine("Before a start, correct metadata-client.addresses of ", wording.JoinAnd(ids),
+			" as `check` says. Otherwise that start can fail.")
+	}
 	if result.Before.Partitions.Total == 0 {
 		p.AddLine("Not checked: whether other nodes can take over the partitions. The capture has no partition table.")
 	}
