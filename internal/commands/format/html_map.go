@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/page"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
@@ -278,7 +279,7 @@ func failureDomainOf(location cluster.Location) htmlDomain {
 // setState sets State, IsDown and IsWarning from the cluster status and the node's configuration.
 func (n *htmlNode) setState(status *health.Status) {
 	n.IsDown = n.Class != cluster.Registered || slices.Contains(status.Unresponsive, n.Node)
-	switch storage, worker := n.StorageState, n.WorkerState; {
+	switch storage := n.StorageState; {
 	case status.IsImpaired(n.Node):
 		n.State = status.ImpairmentsOf(n.Node)[0].Label()
 	case n.Class != cluster.Registered:
@@ -292,7 +293,7 @@ func (n *htmlNode) setState(status *health.Status) {
 		n.IsWarning = true
 	case n.IsDown:
 		n.State = "down"
-	case storage.IsDraining(), storage.IsRetired(), worker.IsLeaving():
+	case status.Evidence().Capture.Nodes.Get(n.Node).Lifecycle() != snapshots.InService:
 		n.State = "draining"
 	}
 	if n.State != "" && !n.IsDown {

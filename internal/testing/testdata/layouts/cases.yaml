@@ -285,6 +285,10 @@
     'captures.0.plan.#(action=="restart-with-change")#.args.nodes': [[N1, N2, N3, N4]]
 - run: whatif --without N2 listed-node-lacks-the-metadata-role.tar.gz
   exit: [0]
+  says: ['correct metadata-client.addresses of N2']
+- run: removable --role admin N2 listed-node-lacks-the-metadata-role.tar.gz
+  exit: [1]
+  says: ['Replace metadata-client.addresses']
 
 # The list of N1 is empty, as on the first node of a grown cluster. Without the role, N1 panicked at
 # every start.
@@ -304,6 +308,10 @@
   exit: [0]
 - run: removable N4 workers-restarted-after-trim.tar.gz
   exit: [1, 3]
+# N1 and N4 are still read-only, but have dropped the log-server role.
+- run: check --format html workers-restarted-after-trim.tar.gz
+  exit: [0]
+  never: ['>draining<']
 
 # N3 has its worker role back, but its worker state is still draining, and it hosts nothing.
 - run: removable --role worker N1 worker-role-given-back-still-draining.tar.gz
