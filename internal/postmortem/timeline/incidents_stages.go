@@ -115,7 +115,7 @@ func (t *Timeline) isFinalShutdown(o *loggedOutage) bool {
 	keepsRunning := func(n Node) bool {
 		return n.HasLog && (len(n.Downtimes) == 0 || n.Downtimes[len(n.Downtimes)-1].To != 0)
 	}
-	return o.To == 0 && len(o.causes) > 0 && !slices.ContainsFunc(t.Nodes, keepsRunning) &&
+	return len(o.causes) > 0 && !slices.ContainsFunc(t.Nodes, keepsRunning) &&
 		lists.All(slices.Concat(o.causes, startingBetween(t.logged.downtimes, o.From, endOfTime)), isFinalStop)
 }
 

@@ -57,6 +57,8 @@ func TestHeadline_OutageThatSpreads(t *testing.T) {
 		later = "Later, the server logs also show partitions 2 and 3 unavailable "
 		stop  = ", from 00:01:40, when n1 shut down on request."
 	)
+	unseen := unavailable(100, 100, 2, 3)
+	unseen[0].endsBy, unseen[1].endsBy = 110*second, 110*second
 	for _, row := range []struct {
 		name        string
 		others      outage // partitions 0 and 1 are unavailable from 60 to 120 s
@@ -65,6 +67,7 @@ func TestHeadline_OutageThatSpreads(t *testing.T) {
 	}{
 		{"the others follow", unavailable(100, 110, 2, 3), false, first + later + "for 10 s" + stop},
 		{"they are down for longer", unavailable(100, 400, 2, 3), false, first + later + "for 5 min" + stop},
+		{"their end is not logged", unseen, false, first + later + "for an unknown time" + stop},
 		{"they stay down", unavailable(100, 0, 2, 3), false, first + later + "until the end" + stop},
 		{"one failed over at first", slices.Concat(unavailable(60, 63, 2), unavailable(100, 110, 2, 3)), false,
 			first + later + "for 10 s" + stop},
@@ -173,6 +176,20 @@ func TestRank_FinalShutdownCountsByItsLength(t *testing.T) {
 				t.Errorf("the worst incident began at %d s, want %d s", got, row.wantFirst)
 			}
 		})
+	}
+}
+
+// The log of n4 ends early, so that the final outage has no certain length. Its peers report its stop.
+func TestRank_FinalShutdownWithShortLogCountsByItsLength(t *testing.T) {
+	last := unavailable(3599, 3599, 0, 1, 2, 3)
+	for i := range last {
+		last[i].endsBy = endOfTime
+	}
+	tl := stagedTimeline(slices.Concat(unavailable(60, 160, 0), last),
+		downBy(Stopped, 1, 3599, 0), downBy(Stopped, 2, 3599, 0), downBy(Stopped, 3, 3599, 0), downBy(Stopped, 4, 3599, 0))
+	summarizeStages(tl)
+	if got := tl.Incidents[0].Began.Latest / second; got != 60 || len(tl.Incidents) != 2 {
+		t.Errorf("the worst of %d incidents began at %d s, want the worst of 2 at 60 s", len(tl.Incidents), got)
 	}
 }
 

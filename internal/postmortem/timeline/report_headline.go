@@ -205,6 +205,8 @@ func (o outage) describeLength(hasOthers bool) string {
 		return u.hasOpenStart() || u.endsBy-u.From > longest
 	})
 	switch {
+	case longest < second && mayBeLonger:
+		return " for an unknown time"
 	case areSimilar && !hasOthers && mayBeLonger:
 		return " for at least " + wording.LowerBound(shortest)
 	case areSimilar && !hasOthers:
