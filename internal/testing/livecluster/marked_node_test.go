@@ -85,7 +85,7 @@ func (op *operator) clearMarkInMigrationMode(step recording.Step) {
 		op.attachDisk(id)
 		op.Restart(id, migrationModeFlag)
 	}
-	op.runChange(step.Command)
+	op.runChange(op.withHost(step.Command))
 	for _, id := range step.Nodes() {
 		op.Stop(id)
 		op.Restart(id)

@@ -26,6 +26,14 @@ var errRefused = errors.New("the command was refused")
 // a race with the cluster controller, or reach a node whose metadata is a few seconds old.
 const commandPatience = 15 * time.Second
 
+// withHost replaces the placeholder HOST in command with a running node, if there is one.
+func (op *operator) withHost(command string) string {
+	if running := op.running(); len(running) > 0 {
+		return strings.ReplaceAll(command, "http://HOST:5122", running[0].address())
+	}
+	return command
+}
+
 // execute carries out a step, and waits until restatectl shows its effect.
 func (op *operator) execute(step recording.Step) {
 	op.meetChecks(step)
@@ -34,9 +42,7 @@ func (op *operator) execute(step recording.Step) {
 	if step.HasChangingCommand() { // only the step says where its command goes
 		step.Command = step.CommandWithSetup()
 	}
-	if running := op.running(); len(running) > 0 {
-		step.Command = strings.ReplaceAll(step.Command, "http://HOST:5122", running[0].address())
-	}
+	step.Command = op.withHost(step.Command)
 	switch {
 	case step.Action == actions.TrimLogs && op.isLiteral:
 		op.trimOnce(step)
