@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
@@ -96,6 +97,7 @@ type NodeDescription struct {
 	WorkerState   cluster.WorkerState         `json:"worker_state,omitempty"`
 	MetadataState cluster.MetadataServerState `json:"metadata_server_state,omitempty"`
 	Release       cluster.Release             `json:"release,omitzero"`
+	Lifecycle     snapshots.Lifecycle         `json:"-"`
 
 	// Usage counts the segments that reference the node. It is nil if the logs were not captured.
 	Usage *NodeUsage `json:"usage,omitempty"`

@@ -125,6 +125,7 @@ func describeNode(node *snapshots.Node, class cluster.Class) NodeDescription {
 		WorkerState:   node.WorkerState,
 		MetadataState: node.MetadataServerState,
 		Release:       node.Release,
+		Lifecycle:     node.Lifecycle(),
 	}
 }
 

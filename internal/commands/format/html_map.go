@@ -293,7 +293,7 @@ func (n *htmlNode) setState(status *health.Status) {
 		n.IsWarning = true
 	case n.IsDown:
 		n.State = "down"
-	case status.Evidence().Capture.Nodes.Get(n.Node).Lifecycle() != snapshots.InService:
+	case n.Lifecycle != snapshots.InService:
 		n.State = "draining"
 	}
 	if n.State != "" && !n.IsDown {
