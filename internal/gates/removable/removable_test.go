@@ -631,7 +631,9 @@ func TestRemoval_ReplacesMetadataMember(t *testing.T) {
 		"member":    func(n *smallcluster.Node) { n.Metadata = "member" },
 		"removed":   func(n *smallcluster.Node) { n.Removed = true },
 		"draining":  func(n *smallcluster.Node) { n.Worker, n.Roles = "draining", []string{"metadata-server", "worker"} },
-		"read-only": func(n *smallcluster.Node) { n.Storage, n.Roles = "read-only", []string{"metadata-server", "log-server"} },
+		"read-only": func(n *smallcluster.Node) {
+			n.Storage, n.Roles = "read-only", []string{"metadata-server", "log-server"}
+		},
 		"no server": func(n *smallcluster.Node) { n.Roles = []string{"worker"} },
 
 		"candidate that has dropped roles": func(n *smallcluster.Node) { n.Storage, n.Worker = "read-only", "draining" },
