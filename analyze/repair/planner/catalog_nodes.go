@@ -182,6 +182,7 @@ var nodeRepairActions = []definition{
 		command: "restatectl nodes remove --nodes {ids}",
 		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
 
+		vary: varyCheckVotes,
 		requires: requires(nodesetsAreKnown, volumesAreIdentified, metadataIsWritable, removalIsSafe, nodesStayStopped,
 			votesAreRemoved),
 		effect: confirms,

@@ -461,11 +461,26 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 	return nil
 }
 
-// varyRetainedVolume adds the check of varyCheckNodesets, and quotes the errors with which the
-// nodes exit.
+// varyRetainedVolume adds the checks of varyCheckNodesets and varyCheckVotes, and quotes the errors
+// with which the nodes exit.
 func varyRetainedVolume(entry *definition, model *model, args *message.Args) message.Message {
 	varyCheckNodesets(entry, model, args)
+	varyCheckVotes(entry, model, args)
 	return quoteExitErrors(entry, model, args)
+}
+
+// varyCheckVotes adds a check that votesAreRemoved still holds, unless the plan has removed the
+// votes itself. A new metadata server can gain its vote in a start that fails, after the capture.
+func varyCheckVotes(entry *definition, model *model, args *message.Args) message.Message {
+	canVote := func(id cluster.NodeID) bool { return model.nodes().Get(id).HasRole(cluster.RoleMetadataServer) }
+	if slices.ContainsFunc(lists.Without(args.Nodes, model.leftMetadata), canVote) {
+		entry.addOwnCheck(checkTemplate{
+			text:    "Check that the column MEMBERS does not have {any}.",
+			command: "restatectl metadata-server list-servers",
+			outcome: "If it does, stop here and check a new capture: even a start that fails can gain a vote.",
+		})
+	}
+	return nil
 }
 
 // varyLogServerRole adds the check of varyCheckNodesets if one of Args.Nodes has taken the id of a

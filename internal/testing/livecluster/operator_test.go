@@ -222,6 +222,9 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			return s.Action == actions.SnapshotForStandIn || s.Action == actions.DropSegments
 		})
 		for _, step := range plan {
+			if op.findsGainedVote(step) {
+				break // as the check says, the next report decides
+			}
 			asksForCapture := strings.HasSuffix(step.Command, "NEW-CAPTURE") || refersToGuide(step)
 			op.hasDocumentsOnly = op.hasDocumentsOnly && !asksForCapture
 			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence

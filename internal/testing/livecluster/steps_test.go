@@ -83,6 +83,20 @@ func (op *operator) execute(step recording.Step) {
 	op.awaitEffect(step)
 }
 
+// findsGainedVote reports whether a step asks for a check that its nodes have no vote, and one has.
+func (op *operator) findsGainedVote(step recording.Step) bool {
+	if !strings.Contains(step.Precondition, "can gain a vote") {
+		return false
+	}
+	return slices.ContainsFunc(step.Nodes(), func(id int) bool {
+		hasVote := op.expect("restatectl metadata-server list-servers", showsNode(id, `[,\]]`)) == nil
+		if hasVote {
+			op.logf("      N%d has gained a vote since the capture", id)
+		}
+		return hasVote
+	})
+}
+
 // checkNodesets is the precondition of an empty start. It is a product fault if the steps before it
 // have left one of the nodes in the nodeset of an open segment.
 func (op *operator) checkNodesets(nodes []int) {

@@ -172,6 +172,7 @@
   exit: [0]
   json:
     captures.0.plan.1.action: replace-retained-volume
+  says: ['MEMBERS does not have N5']
 # N2 has been drained, and nothing depends on it any more.
 - run: removable N2 ../maintenance/drained-node.tar.gz
   exit: [0]
@@ -204,7 +205,7 @@
 # N5 exits on the volume of the removed N3, and the capture has no server log. An empty volume worked.
 - run: check retained-volume-without-log.tar.gz
   exit: [1]
-  never: ['last copy']
+  never: ['last copy', 'can gain a vote']
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [identify-volume, keep-stopped, remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
 
