@@ -94,13 +94,13 @@ func encodeJSONWithList[T any](w io.Writer, frame any, listStart string, items [
 	head, tail, _ := strings.Cut(string(empty), listStart)
 	indent := strings.TrimSuffix(listStart, strings.TrimLeft(listStart, " "))
 	buffered := bufio.NewWriter(w)
-	fmt.Fprint(buffered, head, listStart) // Flush returns any error
+	_, _ = fmt.Fprint(buffered, head, listStart) // Flush returns any error
 	for i, item := range items {
 		text, itemErr := escape.MarshalJSON(item, indent+"  ", "  ")
-		fmt.Fprintf(buffered, "%s\n%s  %s", wording.If(i > 0, ","), indent, text)
+		_, _ = fmt.Fprintf(buffered, "%s\n%s  %s", wording.If(i > 0, ","), indent, text)
 		err = cmp.Or(err, itemErr)
 	}
-	fmt.Fprint(buffered, wording.If(len(items) > 0, "\n"+indent), tail, "\n")
+	_, _ = fmt.Fprint(buffered, wording.If(len(items) > 0, "\n"+indent), tail, "\n")
 	return cmp.Or(err, buffered.Flush())
 }
 
