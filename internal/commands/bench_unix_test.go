@@ -193,7 +193,8 @@ func measureSubprocess(b *testing.B, task, dir string, cores int) (took time.Dur
 	if cores == 1 {
 		took = process.ProcessState.UserTime() + process.ProcessState.SystemTime()
 	}
-	_, _ = fmt.Sscanf(string(output), "VmHWM: %f kB", &peak) // available only on Linux
+	_, status, _ := strings.Cut(string(output), "VmHWM:") // available only on Linux
+	_, _ = fmt.Sscan(status, &peak)
 	return took, peak / 1024
 }
 
