@@ -461,23 +461,24 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 	return nil
 }
 
-// varyRetainedVolume adds the checks of varyCheckNodesets and varyCheckVotes, and quotes the errors
-// with which the nodes exit.
+// varyRetainedVolume completes the step for Args.Nodes, which exit because they use the volumes of
+// removed nodes. It adds checks that they are in no nodeset and have no vote, and quotes their errors.
 func varyRetainedVolume(entry *definition, model *model, args *message.Args) message.Message {
 	varyCheckNodesets(entry, model, args)
 	varyCheckVotes(entry, model, args)
 	return quoteExitErrors(entry, model, args)
 }
 
-// varyCheckVotes adds a check that votesAreRemoved still holds, unless the plan has removed the
-// votes itself. A new metadata server can gain its vote in a start that fails, after the capture.
+// varyCheckVotes adds a check that Args.Nodes are not members of the metadata store, unless an earlier
+// step has removed them from it. The capture cannot rule that out: a new node can join the store later,
+// even if it exits at each start.
 func varyCheckVotes(entry *definition, model *model, args *message.Args) message.Message {
 	canVote := func(id cluster.NodeID) bool { return model.nodes().Get(id).HasRole(cluster.RoleMetadataServer) }
 	if slices.ContainsFunc(lists.Without(args.Nodes, model.leftMetadata), canVote) {
 		entry.addOwnCheck(checkTemplate{
 			text:    "Check that the column MEMBERS does not have {any}.",
 			command: "restatectl metadata-server list-servers",
-			outcome: "If it does, stop here and check a new capture: even a start that fails can gain a vote.",
+			outcome: "Otherwise, stop here and check a new capture: a node can gain a vote even if its start fails.",
 		})
 	}
 	return nil

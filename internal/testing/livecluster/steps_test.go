@@ -83,7 +83,8 @@ func (op *operator) execute(step recording.Step) {
 	op.awaitEffect(step)
 }
 
-// findsGainedVote reports whether a step asks for a check that its nodes have no vote, and one has.
+// findsGainedVote makes a step's check that its nodes have no vote in the metadata store, and reports
+// whether one of them has a vote. It returns false for a step without that check.
 func (op *operator) findsGainedVote(step recording.Step) bool {
 	if !strings.Contains(step.Precondition, "can gain a vote") {
 		return false
