@@ -40,9 +40,9 @@ func checkTrimmedWithoutSnapshot(pass *diagnosis.Pass) {
 			"regardless of snapshots."
 		switch {
 		case model.Destinations != durability.NoDestination:
-			changeMode := advice.New(actions.EditConfiguration, "Set worker.durability-mode to balanced, "+
+			changeMode := remedies.EditOfRunningNodes(actions.EditConfiguration, "Set worker.durability-mode to balanced, "+
 				"so that the logs are trimmed only after a snapshot covers them.")
-			finding.Actions = slices.Concat(changeMode, finding.Actions)
+			finding.Actions = slices.Concat(actions.List{changeMode}, finding.Actions)
 		case len(model.Workers) == 1:
 			finding.Severity = lint.Note
 			finding.Actions = advice.New(actions.EditConfiguration,

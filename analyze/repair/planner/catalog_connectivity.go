@@ -37,8 +37,8 @@ var connectivityActions = []definition{
 	{
 		kind: actions.RestoreClusterName, phase: phaseFixConfiguration,
 		do: "In the configuration {file|files} of {nodes}, put cluster-name back to the name of this cluster{}. " +
-			"If a file was emptied or replaced, restore all of it. A running server reloads its file within seconds. " +
-			"Then check a new capture, and follow its report.",
+			"If a file was emptied or replaced, restore all of it. Then check a new capture, and follow its report.",
+		verification:    remedies.VerifyUndoneEdit,
 		command:         checkCaptureCommand,
 		readsNewCapture: true,
 		restartBan:      "Do not restart any node before you have put cluster-name back.",

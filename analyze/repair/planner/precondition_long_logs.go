@@ -4,6 +4,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/repair/remedies"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
@@ -37,8 +38,8 @@ var trimsAreOff = establishedBy("No step may give a log a new segment while its 
 		if !model.mayPanicInTrim() || model.hasDone(actions.TurnOffTrims) {
 			return nil
 		}
-		return actions.List{actions.TurnOffTrims.Described(`Set worker.durability-mode = "none" in restate.toml on all ` +
-			"workers, which reload that file. Remove it once all nodes run Restate 1.8.1 or newer.")}
+		return actions.List{remedies.EditOfRunningNodes(actions.TurnOffTrims, `Set worker.durability-mode = "none" in `+
+			"restate.toml on all workers. Remove it once all nodes run Restate 1.8.1 or newer.")}
 	})
 
 // mayPanicInTrim reports whether a worker may trim one of logsTooLongToTrim by itself.

@@ -26,8 +26,8 @@ func varyMakeRoom(entry *definition, model *model, args *message.Args) message.M
 		entry.do = "If the store is etcd, raise its {} to at most 4000000 on every member."
 		entry.warning += " " + remedies.EtcdLimitWarning
 	case limit.Setting != "":
-		entry.do = "Raise {} in the configuration file of every node. Running nodes apply a change of that file, " +
-			"but not of an environment variable."
+		entry.do = "Raise {} in the configuration file of every node. A node may not reload its file, " +
+			"and never rereads its environment, so verify the change on a new capture."
 	}
 	return nil
 }

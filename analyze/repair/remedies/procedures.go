@@ -245,6 +245,22 @@ func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
+// EditOfRunningNodes returns an action of the given kind that changes a setting which running nodes
+// apply if they reload their file. Restate 1.7.12 never reloads a mounted ConfigMap, and 1.8.1 misses
+// the edit if the file is mounted by itself and the editor replaces it. A restart may be forbidden for
+// the moment, so the action leaves that decision to the gate.
+func EditOfRunningNodes(kind actions.Kind, instruction message.Template) actions.Action {
+	action := kind.Described(instruction)
+	action.Verification = message.New("The report on a new full capture no longer asks for this edit. " +
+		"A node that has not reloaded its file needs a restart: ask `restate-lint whatif` first.")
+	return action
+}
+
+// VerifyUndoneEdit is the verification of a step that undoes a harmful edit which a running node has
+// reloaded. It cannot refer to the gate, which refuses the restart while the node reports that edit.
+const VerifyUndoneEdit = "The report on a new capture no longer has this step. Otherwise the node has not reloaded " +
+	"its file: restart it only once the file is right on the node itself."
+
 // ReplaceMetadataAddresses returns the action that sets metadata-client.addresses on each of the given
 // clients to the addresses of the given servers. Adding addresses would keep those that make a
 // starting node exit: see sim.MetadataAddresses.
@@ -252,7 +268,7 @@ func ReplaceMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeI
 	action := actions.RestartWithChange.For(message.Nodes(clients...))
 	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(
 		"Replace metadata-client.addresses of {nodes} with the addresses of {other nodes}. " +
-			"A running node reloads its configuration file. " +
-			"Only if the list is set elsewhere, restart {that node|those nodes one at a time}.")
+			"A node may not reload its file, so verify the change on a new capture. " +
+			"Restart {the node if it still has the old list|those that still have the old list, one at a time}.")
 	return action
 }

@@ -94,7 +94,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 			"would run without the metadata-server role. Or it would have no metadata server of its own, and lists " +
 			"none that stays and is running.",
 		remedy: "Replace that list with the addresses of the metadata servers that stay. " +
-			"A running node reloads its configuration file, but a changed environment variable needs a restart.",
+			"Restart each node that still has the old list in a new capture: a node may not reload its file.",
 	},
 	BlockedByReplicaSet: {
 		meaning: "The node hosts a replica of a partition.",

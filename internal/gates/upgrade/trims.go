@@ -52,8 +52,8 @@ func (e *evaluator) checkDefaultSnapshots(next cluster.Release) {
 	case sim.No:
 		h.isBlocker = true
 		h.message += " Now, such trims can break replicas, or crash a node."
-		h.plannedActions = actions.List{actions.EditConfiguration.Described(
-			"Set worker.durability-mode = \"none\" on all workers, which turns the trims off. Keep it until " +
+		h.plannedActions = actions.List{remedies.EditOfRunningNodes(actions.EditConfiguration,
+			"Set worker.durability-mode = \"none\" on all workers, which turns the trims off. Keep it until "+
 				"all workers have started with the same snapshot destination, and the logs can be trimmed."),
 			captureAgain[0],
 		}
