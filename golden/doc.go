@@ -18,8 +18,8 @@
 //
 // Golden files outlive releases of restate-lint. Their format has its own version number, and
 // Decode reads every version. A file also records the version of restate-lint that wrote it,
-// because a later release may reach other conclusions about the same capture. A comparison then
-// mentions the new release as a possible cause of the difference.
+// because a later release may reach other conclusions about the same capture. Only the JSON of a
+// comparison has both versions, since a hint at the linter would invite accepting a true alarm.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package golden
