@@ -46,7 +46,8 @@ func (e Expansion) List() ([]CaptureRef, error) { return e.finder.findLazily(e.P
 func (l Loader) Expand(args ...string) Expansion {
 	expansion := Expansion{Paths: slices.Clone(args), finder: l.newFinder()}
 	for i, arg := range args {
-		if info, err := os.Stat(arg); err != nil || !info.IsDir() || arg == stdinPath {
+		_, isSearch := cutEllipsis(arg) // Windows drops trailing dots, so DIR/... would pass for DIR
+		if info, err := os.Stat(arg); err != nil || !info.IsDir() || arg == stdinPath || isSearch {
 			continue
 		}
 		probe := Loader{Output: l.Output, Progress: l.Progress}.newFinder()

@@ -2,6 +2,7 @@ package load_test
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -57,6 +58,23 @@ func TestExpand_Decisions(t *testing.T) {
 				t.Errorf("Expand(d) = %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// On Windows, "d/..." is another name of d. Elsewhere, a directory with that name has the same effect.
+func TestExpand_DoesNotOpenSearchAsDirectory(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir+"/d/prod", os.DirFS("../examples/minimal")); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	_ = os.Mkdir("d/...", 0o700) // fails on Windows, because it exists
+	found, err := load.Loader{}.Expand("d/...").Find()
+	if err != nil || len(found) != 1 {
+		t.Fatalf("Find() = %v, %v, want the capture d/prod", found, err)
+	}
+	if _, err := fs.ReadFile(found[0].FS, found[0].Files[0]); err != nil {
+		t.Errorf("the capture cannot be read: %v", err)
 	}
 }
 
