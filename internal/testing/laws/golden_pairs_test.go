@@ -22,6 +22,7 @@ import (
 // A realExport is the nodes configuration and the log metadata of a real capture.
 type realExport struct {
 	name   string
+	files  fstest.MapFS
 	result *analyze.Result
 	// state is what diff compares, and report what golden check compares.
 	state  *statediff.State
@@ -70,7 +71,7 @@ func realExports(t *testing.T) (exports []realExport) {
 		if report := golden.FromResult(result); report.Unchecked == nil {
 			file := report.Encode()
 			exports = append(exports, realExport{
-				capture.Name, result, statediff.StateOf(result), report,
+				capture.Name, files, result, statediff.StateOf(result), report,
 				decode(file), decode(linesSinceVersion8.ReplaceAll(file, nil)),
 			})
 		}
