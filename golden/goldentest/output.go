@@ -47,14 +47,14 @@ func (t narrowTest) Fatalf(format string, args ...any) { t.Fatal(fmt.Sprintf(for
 // updateCommand returns the "go test -update" command to suggest in a message, indented and
 // preceded by a line break. The command includes the import path of the running test's package, so
 // that it works in any directory of the module. A plain "go test -update" at the root would do
-// nothing.
+// nothing. With an import path, go test prints the output of a passing test only under -v.
 func updateCommand() string {
 	pkg := "."
 	if info, ok := debug.ReadBuildInfo(); ok && strings.HasSuffix(info.Path, ".test") &&
 		info.Path != "command-line-arguments.test" { // what "go test FILE.go" builds has no import path
 		pkg = strings.TrimSuffix(info.Path, ".test")
 	}
-	return "\n  go test " + wording.ShellQuote(pkg) + " -update"
+	return "\n  go test " + wording.ShellQuote(pkg) + " -update -v"
 }
 
 // moduleRoot returns the nearest directory at or above dir that contains a go.mod, or dir itself if

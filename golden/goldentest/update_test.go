@@ -210,6 +210,23 @@ func TestRun_RefusedUpdateChangesNoFile(t *testing.T) {
 	}
 }
 
+func TestRun_UpdateNamesEachDeletedFileWithoutVerbose(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t, "captures")
+	c.export("removed-node-1.7.12/4-tombstone", "staging")
+	if output, passed := c.goTest("-update"); !passed || strings.Contains(output, "deleted") {
+		t.Fatalf("the update that accepts the error fails, or deletes a file:\n%s", output)
+	}
+	c.must(os.RemoveAll(c.capture("staging")))
+	output, _ := c.goTest("-update")
+	if want := "deleted goldens/captures/staging.golden.json\nPASS\n"; !strings.HasPrefix(output, want) {
+		t.Errorf("go test -update prints %q, want %q", output, want)
+	}
+	if _, isKept := c.files()["pkg/goldens/captures/staging.golden.json"]; isKept {
+		t.Error("the golden file of staging still exists")
+	}
+}
+
 func TestRun_UpdateIgnoresClean(t *testing.T) {
 	c := newCheckout(t, "captures")
 	c.write(c.path("goldens/captures/README.md"), "Ask before you update these files.")
@@ -238,7 +255,7 @@ func TestRun_FailureHasWhatTheCommandHas(t *testing.T) {
 	}{
 		{"a new error", gainError, []string{
 			" captures/staging/bifrost_config.json:", "what not to do:",
-			" restate-lint check --steps captures/staging\n", " go test restate-lint/golden/goldentest -update\n",
+			" restate-lint check --steps captures/staging\n", " go test restate-lint/golden/goldentest -update -v\n",
 		}},
 		{"a new error beside a renamed capture", func(c *checkout) {
 			gainError(c)
@@ -246,7 +263,7 @@ func TestRun_FailureHasWhatTheCommandHas(t *testing.T) {
 			c.env = []string{"GOLDIE_UPDATE=true"}
 		}, []string{" captures/staging/bifrost_config.json:", "No golden file was written or deleted"}},
 		{"a new fixture of a known cluster", addFixture, []string{
-			" captures/new/bifrost_config.json:", " -update\nFAIL\n",
+			" captures/new/bifrost_config.json:", " -update -v\nFAIL\n",
 		}},
 		{"a package below the root of its module", func(c *checkout) {
 			gainError(c)
