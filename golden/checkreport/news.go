@@ -162,13 +162,17 @@ func (r *Report) AcceptsHarm() bool {
 	return slices.ContainsFunc(append(r.Failures(), outdated...), func(e *Entry) bool { return e.story().isHarm() })
 }
 
-// tell returns the stories of the entries that fail or are damaged, the worst first, such as
-// "captures/prod has a new error". If onlyHarm is set, it omits the mere changes.
-func (r *Report) tell(onlyHarm bool) (clauses string) {
-	told := lists.Filter(append(r.Failures(), r.Tolerated()...), func(e *Entry) bool {
-		return !e.IsRepeat() && (e.State != golden.Matching && !onlyHarm || e.story().isHarm())
+// newsworthy returns the entries that fail or are damaged.
+func (r *Report) newsworthy() []*Entry {
+	return lists.Filter(append(r.Failures(), r.Tolerated()...), func(e *Entry) bool {
+		return !e.IsRepeat() && (e.State != golden.Matching || e.story().isHarm())
 	})
-	for _, same := range byUrgency(told) {
+}
+
+// tell returns the stories of the newsworthy entries, the worst first, such as "captures/prod has a
+// new error".
+func (r *Report) tell() (clauses string) {
+	for _, same := range byUrgency(r.newsworthy()) {
 		s, subject := same[0].story(), nameOrCount(same)
 		if s.isHarm() && len(same) > maxNamesInHeading {
 			subject = same[0].Name() + " and " + wording.Count(len(same)-1, "more capture")
@@ -178,8 +182,15 @@ func (r *Report) tell(onlyHarm bool) (clauses string) {
 	return clauses
 }
 
-// WorstNews returns the part of the Headline about damaged clusters, or "" if there is none.
-func (r *Report) WorstNews() string { return r.tell(true) }
+// News returns the part of the Headline that names the captures that fail or are damaged. It is ""
+// if there are none, or if the only capture is not damaged, because the Summary then says all.
+func (r *Report) News() string {
+	isHarm := func(e *Entry) bool { return e.story().isHarm() }
+	if len(r.Captures)+len(r.Vanished) == 1 && !slices.ContainsFunc(r.newsworthy(), isHarm) {
+		return ""
+	}
+	return r.tell()
+}
 
 // Headline returns the damage to the clusters and the reasons why the run fails, the worst first. If
 // the run passes, it ends with the Summary.
@@ -188,9 +199,9 @@ func (r *Report) Headline() string {
 	case r.WhyStopped != "":
 		return r.WhyStopped
 	case len(r.ConfigErrors) > 0:
-		return wording.JoinNonEmpty("; ", r.WorstNews(), report.ConfigMistake)
+		return wording.JoinNonEmpty("; ", r.News(), report.ConfigMistake)
 	case len(r.Failures()) == 0:
-		return wording.JoinNonEmpty("; ", r.WorstNews(), r.Summary())
+		return wording.JoinNonEmpty("; ", r.News(), r.Summary())
 	}
-	return r.tell(false)
+	return r.tell()
 }
