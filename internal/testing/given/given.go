@@ -312,6 +312,18 @@ func Settings(values map[string]string) Fact {
 	return func(d *draft) { d.files["restatectl/sql-config.json"] = rows }
 }
 
+// Reloaded makes the given nodes report one more setting. It must follow any other fact about settings.
+func Reloaded(key, value string, ids ...int) Fact {
+	return func(d *draft) {
+		rows, _ := d.files["restatectl/sql-config.json"].([]any)
+		rows = slices.Clone(rows)
+		for _, id := range ids {
+			rows = append(rows, row(id, object{"key": key, "value": value}))
+		}
+		d.files["restatectl/sql-config.json"] = rows
+	}
+}
+
 // NoRepository makes all nodes report that they have no snapshot destination.
 var NoRepository = Setting(evidence.SettingSnapshotDestination, "null")
 

@@ -64,6 +64,9 @@ func (op *operator) execute(step recording.Step) {
 	case step.Action == actions.RestartWithChange && replaceAddressesPattern.MatchString(step.Do):
 		op.replaceMetadataAddresses(step)
 		return
+	case step.Action == actions.EditConfiguration && undoEditPattern.MatchString(step.Do):
+		op.undoEdit(step)
+		return
 	case step.Action == actions.RestoreOldDisk && strings.Contains(step.Do, migrationModeFlag):
 		op.clearMarkInMigrationMode(step)
 		return

@@ -202,3 +202,40 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role, check-again]
+
+# The running N3 has reloaded a file with another node-name. All gates must refuse its restart, but not that of N2.
+- run: check reloaded/another-name.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(severity=="error")#.fingerprint': [settings-differ@node/N3/part/node-name]
+- run: whatif --without N3 reloaded/another-name.tar.gz
+  exit: [1]
+  says: ['node-name']
+- run: removable --role admin N3 reloaded/another-name.tar.gz
+  exit: [1]
+- run: upgrade --to 1.8.2 reloaded/another-name.tar.gz
+  exit: [1]
+  says: ['undo the edit of node-name']
+- run: whatif --without N2 reloaded/another-name.tar.gz
+  exit: [0]
+# It has reloaded another force-node-id instead.
+- run: whatif --without N3 reloaded/another-id.tar.gz
+  exit: [1]
+  says: ['force-node-id']
+# A renamed server has reloaded its first name, which is the repair.
+- run: check reloaded/first-name.tar.gz
+  exit: [0, 1]
+  json:
+    'captures.0.findings.#(rule=="settings-differ")#.rule': []
+
+# N3 has reloaded a file without log-server. It is read-only, first with and then without segments.
+- run: whatif --without N3 reloaded/without-draining-log-server.tar.gz
+  exit: [1]
+  says: ['without log-server']
+- run: removable --role log-server N3 reloaded/without-draining-log-server.tar.gz
+  exit: [1]
+  says: ['--trim-log']
+- run: whatif --without N3 reloaded/without-drained-log-server.tar.gz
+  exit: [0]
+- run: removable --role log-server N3 reloaded/without-drained-log-server.tar.gz
+  exit: [0]
