@@ -16,6 +16,8 @@ func TestSettings_DecisionsByRelease(t *testing.T) {
 	const (
 		inBucket   = "[worker.snapshots]\ndestination = 's3://bucket'\n"
 		requireTLS = "\n[tls]\nmode = 'require'\ncert-file = 'a'\nkey-file = 'b'\nca-files = ['c']\n"
+		flows      = "[worker.self-proposer-congestion-control]\n"
+		rejects    = "\nreject-misdirected-requests = true"
 		container  = "services:\n  n1:\n    image: restatedev/restate:latest\n    command: "
 
 		unusable, ignored       = "error setting-unusable", "warning setting-ignored"
@@ -47,6 +49,27 @@ func TestSettings_DecisionsByRelease(t *testing.T) {
 		"threshold of one part": {
 			inBucket + "upload-single-put-threshold = '8MiB'\nupload-part-size = '8MiB'", ignored + ", " + ignored, "",
 		},
+
+		"address without a scheme":    {"advertised-address = 'n1:5122'" + requireTLS, contradictory, contradictory},
+		"socket under TLS":            {"advertised-address = 'unix:/run/n1.sock'" + requireTLS, contradictory, contradictory},
+		"address with TLS":            {"advertised-address = 'HTTPS://[::1]:5122/'" + requireTLS, "", ""},
+		"withheld address":            {"advertised-address = '<REDACTED>'" + requireTLS, "", ""},
+		"no scheme and no TLS":        {"advertised-address = 'n1:5122'", "", ""},
+		"last entry without a scheme": {"advertised-addresses = ['https://a', 'eu@n1:5122']" + requireTLS, ignored, contradictory},
+		"first entry without one":     {"ctrl-advertised-addresses = ['n1', 'eu@https://a']" + requireTLS, ignored, contradictory},
+		"two entries with TLS":        {"advertised-addresses = ['eu.a@https://a', 'https://[::1]']" + requireTLS, ignored, ""},
+		"two entries in a string":     {"advertised-addresses = 'eu@https://a, https://b'" + requireTLS, ignored, ""},
+		"empty list under TLS":        {"advertised-addresses = []" + requireTLS, ignored, ""},
+
+		"flow in both lists":       {flows + "latency-flows = ['timer']\nbackground-flows = ['shuffle', 'timer']", ignored, contradictory},
+		"flows in one list each":   {flows + "latency-flows = ['cleaner']\nbackground-flows = ['network-service']", ignored, ""},
+		"default background flow":  {flows + "latency-flows = ['cleaner']", ignored, contradictory},
+		"default latency flow":     {flows + "background-flows = ['network-service']", ignored, contradictory},
+		"flow beside the defaults": {flows + "latency-flows = ['timer']", ignored, ""},
+
+		"name that no header can carry": {"cluster-name = 'zürich'" + rejects, ignored, contradictory},
+		"name that a header can carry":  {"cluster-name = 'zurich 1'" + rejects, ignored, ""},
+		"name that needs no header":     {"cluster-name = 'zürich'", "", ""},
 
 		"removed flag":     {container + "--metadata-store-address http://n1:5122", "", unusable},
 		"added flag":       {container + "--advertised-addresses eu@http://a us@http://b", unusable, ""},

@@ -105,6 +105,10 @@ const (
 	RaisesInvocationMemory
 	// UploadSizes means that the sizes of the parts in which a snapshot is uploaded are settings.
 	UploadSizes
+	// FlowPriorities means that the congestion control of a worker has two lists of flows as settings.
+	FlowPriorities
+	// MisdirectedRequests means that the setting reject-misdirected-requests exists.
+	MisdirectedRequests
 	// FirstReplicaLeads means that the first replica of a replica set is the preferred leader again.
 	FirstReplicaLeads
 	// WritesCompactSchema means that nodes write the schema registry in its compact encoding by
@@ -153,6 +157,8 @@ var featureTable = [...]Release{
 	NoMetadataStoreFlag:      {1, 8, 2, ""},  // Restate's sources
 	RaisesInvocationMemory:   {1, 8, 2, ""},  // Restate's sources
 	UploadSizes:              {1, 8, 2, ""},  // Restate's sources
+	FlowPriorities:           {1, 8, 2, ""},  // Restate's sources
+	MisdirectedRequests:      {1, 8, 2, ""},  // Restate's sources
 	FirstReplicaLeads:        {1, 8, 2, ""},  // Restate's sources; not measured
 	WritesCompactSchema:      {1, 9, 0, ""},  // release notes of 1.8
 }
