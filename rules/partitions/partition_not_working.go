@@ -107,7 +107,8 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	case isPartitionDown(pass, partition.ID):
 		says = explainUnavailable(pass, partition, processors, &finding)
 		inspect.AddLogEvidence(pass, &finding, 0, &partition.ID)
-	case len(leaders) > 1 && !isHandover(pass, partition.ID):
+	case len(leaders) > 1 && pass.Capture.Progress == nil:
+		// A status may have been cached before a change of leader, so with samples, the cases above decide.
 		says.One = fmt.Sprintf("has %d leaders", len(leaders))
 		says.Many = "have several leaders"
 		finding.Observed = "leaders: " + phrases.NodeIDs(inspect.ProcessorNodeIDs(leaders))
@@ -116,15 +117,6 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 		return
 	}
 	pass.ReportAs(says, finding)
-}
-
-// isHandover reports whether a partition only seems to have two leaders, because one status was
-// cached before a change of leader, as happens after a rolling restart. It assumes so if the
-// capture has progress samples, and the partition is available.
-func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
-	state := pass.Health.Partitions.State(id)
-	isAvailable := state == health.Available || state == health.NoRedundancy
-	return pass.Capture.Progress != nil && isAvailable
 }
 
 // explainStall fills in the finding for a leader that has stopped applying its log, and returns the

@@ -195,3 +195,10 @@
 - run: upgrade --to 1.8.1 damaged-snapshot-in-slow-bucket/timed-out.tar.gz
   exit: [0]
   says: ['The download of snapshot metadata failed']
+
+# Just after a change of leader, partition_state still has the old one, and the samples show only the new one.
+# The query of the settings timed out.
+- run: check settings-after-change-of-leader.tar.gz
+  exit: [3]
+  json:
+    'captures.0.findings.#(rule=="partition-not-working")#.rule': []
