@@ -108,11 +108,17 @@ func (l *LiveState) SettingOf(id cluster.NodeID, key string) *Setting {
 // NodesWithAllSettings returns the set of the nodes that reported their settings, and lost none of
 // those rows. Only on such a node does a missing row mean that the setting has its default. Restate
 // sends the rows in batches of 128, so even an undamaged result can have only some rows of a node.
+// The warning about that goes to standard error, so without a capture record, whole batches prove nothing.
 func (c *Capture) NodesWithAllSettings() map[cluster.NodeID]bool {
 	nodes := make(map[cluster.NodeID]bool)
 	if c.Live != nil && c.IsFullyCaptured(documents.LiveConfig) {
+		const batchSize = 128
+		rows := make(map[cluster.NodeID]int)
 		for i := range c.Live.Settings {
-			if id := c.Live.Settings[i].Node; !nodes[id] && !c.LacksRows(documents.LiveConfig, id) {
+			rows[c.Live.Settings[i].Node]++
+		}
+		for id, count := range rows {
+			if mayBeCut := c.Record == nil && count%batchSize == 0; !mayBeCut && !c.LacksRows(documents.LiveConfig, id) {
 				nodes[id] = true
 			}
 		}
