@@ -47,6 +47,9 @@ func TestNodeLifecycle(t *testing.T) {
 		"ingress, formerly read-only and draining": {Node{Roles: ingressRole, StorageState: "read-only", WorkerState: "draining"}, InService},
 		"ingress, formerly disabled":               {Node{Roles: ingressRole, StorageState: "disabled"}, InService},
 		"standby, formerly read-only":              {Node{Roles: metadataRole, StorageState: "read-only", MetadataServerState: "standby"}, InService},
+		"standby, formerly disabled":               {Node{Roles: metadataRole, StorageState: "disabled", MetadataServerState: "standby"}, InService},
+		"voter, formerly disabled":                 {Node{Roles: metadataRole, StorageState: "disabled", MetadataServerState: "member"}, InService},
+		"active worker, formerly disabled":         {Node{Roles: workerRole, StorageState: "disabled", WorkerState: "active"}, InService},
 		"read-only, formerly a draining worker":    {Node{Roles: dataRoles[:1], StorageState: "read-only", WorkerState: "draining"}, Draining},
 		"draining worker, formerly gone":           {Node{Roles: dataRoles[1:], StorageState: "gone", WorkerState: "draining"}, Decommissioned},
 
@@ -91,11 +94,12 @@ func TestNode_CanJoinMetadataStore(t *testing.T) {
 		node *Node
 		want bool
 	}{
-		"standby":          {&Node{Roles: cluster.Roles, MetadataServerState: "standby"}, true},
-		"lacks the role":   {&Node{Roles: workerRole, MetadataServerState: "standby"}, false},
-		"already a member": {&Node{Roles: cluster.Roles, MetadataServerState: "member"}, false},
-		"external store":   {&Node{Roles: cluster.Roles, MetadataServerState: "standby", UsesExternalStore: true}, false},
-		"being removed":    {&Node{Roles: cluster.Roles, MetadataServerState: "standby", WorkerState: "draining"}, false},
+		"standby":           {&Node{Roles: cluster.Roles, MetadataServerState: "standby"}, true},
+		"lacks the role":    {&Node{Roles: workerRole, MetadataServerState: "standby"}, false},
+		"formerly disabled": {&Node{Roles: metadataRole, MetadataServerState: "standby", StorageState: "disabled"}, true},
+		"already a member":  {&Node{Roles: cluster.Roles, MetadataServerState: "member"}, false},
+		"external store":    {&Node{Roles: cluster.Roles, MetadataServerState: "standby", UsesExternalStore: true}, false},
+		"being removed":     {&Node{Roles: cluster.Roles, MetadataServerState: "standby", WorkerState: "draining"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.node.CanJoinMetadataStore(); got != test.want {

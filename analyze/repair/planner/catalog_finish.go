@@ -177,13 +177,16 @@ var finishActions = []definition{
 		effect: replacesNodes,
 		isDone: areNodesRecreated,
 	},
-	// ContinueRemoval applies to Args.Nodes, which are down and were already drained.
+	// ContinueRemoval applies to Args.Nodes, which are down and whose drain has begun. A node that is
+	// only to drop roles has the same states as one that is to leave, so the step offers both ways.
 	{
 		kind: actions.ContinueRemoval, phase: phaseRemove, isPassive: true, recaptures: true,
-		do: "Finish removing {nodes}, which {is|are} already drained. Keep the {disk|disks} until then. " +
-			"This command prints the steps.",
+		do: "If {any} is to leave the cluster, finish removing it, and keep its disk until then. " +
+			"This command prints the steps of the removal.",
 		command:         removableCommand,
 		readsNewCapture: true,
+
+		vary: offerStart,
 	},
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
 	// If Args.Roles is not empty, the nodes stay, and only give up those roles.

@@ -339,7 +339,7 @@ func (s *simulator) repairableNodes(state progress, downtime actions.Downtime) [
 		if slices.Contains(excluded, id) {
 			return false
 		}
-		hasData := !node.StorageState.AwaitsRepair() && !node.StorageState.HoldsNoData()
+		hasData := !node.StorageState.AwaitsRepair() && !node.StorageState.HoldsNoData() || node.HasLeftoverStorageState()
 		return hasData && s.status.NodeAtAddressOf(node.Node) == nil
 	})
 }

@@ -33,7 +33,7 @@ type aim struct {
 // result is therefore listed before the entries for steps that only help to reach it.
 var aims = []aim{
 	{title: "Check the result", isVague: true, standsApart: true, kinds: []actions.Kind{actions.CheckAgain}},
-	{title: "Leave the rest for the next report", isVague: true, standsApart: true, phases: []phase{phaseRecapture}},
+	{title: "Wait for the next report", isVague: true, standsApart: true, phases: []phase{phaseRecapture}},
 	{title: "Choose the recovery", standsApart: true, kinds: []actions.Kind{actions.ReadGuide}},
 	{title: "No repair is known", standsApart: true, phases: []phase{phaseUnrepaired}},
 	{title: "If the trim keeps failing, use a stand-in for {}", standsApart: true, kinds: []actions.Kind{
@@ -81,6 +81,7 @@ var aims = []aim{
 		kinds: []actions.Kind{actions.ReopenLogs, actions.MoveToWritableServers}},
 	{title: "Move new writes to a new nodeset", phases: []phase{phaseMoveWrites}},
 	{title: "Take {} out of the cluster", phases: []phase{phaseHandlePermanentLoss, phaseRemove}},
+	{title: "Decide whether {} should stay", kinds: []actions.Kind{actions.ContinueRemoval}},
 	{title: "Move the work off {}", phases: []phase{phaseDrain}},
 	{title: "Let Restate choose replicas and leaders", standsApart: true, kinds: []actions.Kind{
 		actions.UnfreezeLeadership, actions.UnfreezePlacement, actions.UnpinLeader,

@@ -36,6 +36,8 @@ type precondition struct {
 	// predict that. The refusal then asks for a new capture, instead of stating that no repair is
 	// known.
 	mayPass bool
+	// awaited, if not empty, is a clause that says what has to be true for that capture.
+	awaited message.Template
 	// harm is the Objection.Obstacle to report if the precondition fails. If it is not set, the method
 	// objection chooses health.FailedPrecondition or health.MissingEvidence.
 	harm health.Obstacle
@@ -119,7 +121,8 @@ func (m *model) nodesExpectedUp() []cluster.NodeID {
 // records, and no earlier step has brought its disk back. Such a node is not expected to run.
 func (m *model) isMarkedEmpty(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	return node != nil && !node.Removed && node.StorageState.IsRetired() && !slices.Contains(m.restoredDisks, id)
+	return node != nil && !node.Removed && node.StorageState.IsRetired() && !node.HasLeftoverStorageState() &&
+		!slices.Contains(m.restoredDisks, id)
 }
 
 // unrepaired returns the action that takes the place of a step whose precondition cannot be
@@ -136,7 +139,11 @@ func (p *precondition) unrepaired(model *model, args message.Args) *actions.Acti
 	// simulated.
 	if p.mayPass || model.hasDone(actions.AwaitStartup) || model.isMakingRoom() || model.budget.IsSpent() {
 		action.Kind = actions.CaptureAgain
-		action.Do = action.Do.Append(message.New("Capture again once that has changed."))
+		if p.awaited != "" {
+			action.Do = message.New("Capture again once " + p.awaited + ".").Append(action.Do)
+		} else {
+			action.Do = action.Do.Append(message.New("Capture again once that has changed."))
+		}
 	}
 	return action
 }

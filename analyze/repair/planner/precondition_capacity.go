@@ -44,7 +44,7 @@ func (m *model) logServerShortage(args message.Args) *remedies.Shortage {
 // default. Restate selects members whether or not they are up: on 1.7.12 and 1.8.1, a change to
 // three copies stopped all logs while one of three nodes was down.
 var newSegmentsAreWritable = newSegmentsPrecondition((*sim.Scenario).MayStopLogsWith,
-	"With the new replication, logs could stop taking writes, "+
+	"A change of the log replication could now stop writes, "+
 		"because Restate also selects log servers that do not respond.")
 
 // newSegmentsCanBeSealed requires that the next leader can seal the new segments that Args.Logs get
@@ -52,7 +52,7 @@ var newSegmentsAreWritable = newSegmentsPrecondition((*sim.Scenario).MayStopLogs
 // a change to one copy with one of three nodes down stopped two of four partitions until that node
 // returned.
 var newSegmentsCanBeSealed = newSegmentsPrecondition((*sim.Scenario).MayBlockSealsWith,
-	"With the new replication, the next change of a leader could stop its partition: "+
+	"If the log replication changed now, the next change of a leader could stop its partition: "+
 		"Restate also selects log servers that do not respond, and could not seal the new segments without them.")
 
 // newSegmentsPrecondition returns a precondition for a step that changes the replication of logs.
@@ -78,7 +78,10 @@ func newSegmentsPrecondition(
 		}
 		return sim.Yes
 	}
-	return &precondition{holds: holds, check: actions.NodesAreUp, refusal: says(refusal), mayPass: true}
+	return &precondition{
+		holds: holds, check: actions.NodesAreUp, refusal: says(refusal),
+		mayPass: true, awaited: "all log servers are up and reachable",
+	}
 }
 
 // clusterIsIntended requires that the capture does not look like an accidental cluster, which a

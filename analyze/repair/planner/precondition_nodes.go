@@ -121,7 +121,8 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 	switch {
 	case m.isRestoredLogServer(id) || m.nodes().Class(id) != cluster.Registered || m.hasTakenID(id):
 		return noRemedy
-	case node.StorageState.IsOutOfService(), node.IsUnprovisionedLogServer() && m.status.IsUnresponsive(id):
+	case node.StorageState.IsOutOfService() && (!node.HasLeftoverStorageState() || len(m.segmentsOn([]cluster.NodeID{id})) > 0),
+		node.IsUnprovisionedLogServer() && m.status.IsUnresponsive(id):
 		return emptyNode
 	case lists.HasSorted(m.lostDisks, id):
 		return recreateNode

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/repair/remedies"
 	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -28,6 +29,44 @@ func TestIsMarkedEmpty_Decisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if got := modelOf(t, row.fact, row.change).isMarkedEmpty(3); got != row.want {
 				t.Errorf("isMarkedEmpty(N3) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}
+
+// N5 is down, and by default in no nodeset. Once it has dropped the log-server role, it makes no difference
+// whether it was left read-only or disabled.
+func TestLeftoverStorageState_Decisions(t *testing.T) {
+	type treatment struct {
+		remedy                                     nodeRemedy
+		isRepairable, mayReturnUnaided, isExpected bool
+	}
+	startable, retired := treatment{startNode, true, true, true}, treatment{remedy: emptyNode}
+	lacks := func(roles ...cluster.Role) given.Fact {
+		return given.All(lists.Map(roles, func(role cluster.Role) given.Fact { return given.LacksRole(role, 5) })...)
+	}
+	voter := lacks("log-server", "worker", "admin", "http-ingress")
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want treatment
+	}{
+		"voter, left read-only":   {given.All(voter, given.Storage("read-only", 5)), startable},
+		"voter, left disabled":    {given.All(voter, given.Storage("disabled", 5)), startable},
+		"standby, left disabled":  {given.All(voter, given.Storage("disabled", 5), given.Metadata("standby", 5)), startable},
+		"worker, left disabled":   {given.All(lacks("log-server"), given.Storage("disabled", 5)), startable},
+		"disabled, with the role": {given.Storage("disabled", 5), retired},
+		"disabled, and in a nodeset": {
+			given.All(voter, given.Storage("disabled", 5), given.SealedOn(1, 2, 5)), treatment{emptyNode, true, true, true},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := modelOf(t, given.All(row.fact, given.Down(5)), nil)
+			got := treatment{
+				m.remedyFor(5), slices.Contains(m.repairableNodes(m.progress, actions.Downtime{}), 5),
+				MayReturnUnaided(m.status, nil, 5), !m.isMarkedEmpty(5),
+			}
+			if got != row.want {
+				t.Errorf("the planner treats N5 as %+v, want %+v", got, row.want)
 			}
 		})
 	}

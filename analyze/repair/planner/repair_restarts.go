@@ -220,8 +220,13 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 	if slices.ContainsFunc(steps, starts) {
 		return false
 	}
-	cannotStart := status.Evidence().Node(id).StorageState.IsOutOfService()
-	return cannotStart || slices.ContainsFunc(steps[i:], settlesLater)
+	return isOutOfService(status, id) || slices.ContainsFunc(steps[i:], settlesLater)
+}
+
+// isOutOfService reports whether the storage state of the node id keeps it from coming back as it was.
+func isOutOfService(status *health.Status, id cluster.NodeID) bool {
+	node := status.Evidence().Node(id)
+	return node.StorageState.IsOutOfService() && !node.HasLeftoverStorageState()
 }
 
 // MayReturnUnaided reports whether the stopped node id may come back without any step of the plan.
@@ -234,7 +239,7 @@ func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.No
 		return (entry.givesUpDisk || entry.starts != noServer) && entry.planned != asFallback &&
 			slices.Contains(step.Args.Nodes, id)
 	}
-	return !status.Evidence().Node(id).StorageState.IsOutOfService() && !slices.ContainsFunc(steps, repairs)
+	return !isOutOfService(status, id) && !slices.ContainsFunc(steps, repairs)
 }
 
 // StepsBefore returns the steps that the operator must take before steps[i], without options,

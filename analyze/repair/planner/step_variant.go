@@ -102,6 +102,24 @@ func varyStart(entry *definition, model *model, args *message.Args) message.Mess
 		"Nothing depends on {nodes}, so you may remove {it|them} instead: ask `restate-lint removable {ids}`."))
 }
 
+// offerStart begins a step with the offer to start Args.Nodes instead, unless a plan could not start them
+// at this point.
+func offerStart(entry *definition, model *model, args *message.Args) message.Message {
+	if definitionOf(actions.StartNodes).firstFailed(model, *args) != nil {
+		return nil
+	}
+	isDisplaced := func(id cluster.NodeID) bool {
+		node := model.nodes().Get(id)
+		return node != nil && model.status.NodeAtAddressOf(node) != nil
+	}
+	start := message.Template("If {any} is to stay, even with fewer roles, start it with its old roles and data directory")
+	if slices.ContainsFunc(args.Nodes, isDisplaced) {
+		start += ", at an address that no other node uses"
+	}
+	entry.do = start + ". " + entry.do
+	return nil
+}
+
 // mayStoreLogs reports whether the disk of a node may have log records.
 func (m *model) mayStoreLogs(id cluster.NodeID) bool {
 	return !m.nodes().Member(id).WasNeverLogServer() || !m.capture().IsFullyCaptured(documents.BifrostConfig) ||

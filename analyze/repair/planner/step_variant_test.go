@@ -45,6 +45,29 @@ func TestVaryDrainWorker_AdvisesNoSnapshotsAfterAnUnverifiedRound(t *testing.T) 
 	}
 }
 
+// N5 is down, and its drain has begun. The step offers a start only where a plan could have one.
+func TestOfferStart_Decisions(t *testing.T) {
+	drained := given.All(given.Storage("read-only", 5), given.Metadata("standby", 5), given.Down(5))
+	type offer struct{ start, otherAddress bool }
+	for name, row := range map[string]struct {
+		fact   given.Fact
+		change change
+		want   offer
+	}{
+		"nothing else is wrong":        {want: offer{start: true}},
+		"another node has its address": {fact: given.SameAddress(4, 5), want: offer{true, true}},
+		"a start can spread a fault":   {change: withCondition(health.SequencerDisputed, 2)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			action := actions.ContinueRemoval.For(message.Nodes(5))
+			do := definitionOf(action.Kind).instantiate(modelOf(t, given.All(drained, row.fact), row.change), &action).Do.String()
+			if got := (offer{strings.Contains(do, "start it"), strings.Contains(do, "at an address")}); got != row.want {
+				t.Errorf("the step %q has %+v, want %+v", do, got, row.want)
+			}
+		})
+	}
+}
+
 // stepOn returns the step for action on the captured cluster, without any preceding steps.
 func stepOn(capture *evidence.Capture, action actions.Action) actions.Step {
 	m := capturedModel(health.Assess(capture))

@@ -117,8 +117,8 @@ func RepairDocumentActions(kind documents.Kind) actions.List {
 // address. It returns nil if no node does.
 //
 // The first action has the operator find out whether the two nodes are one renamed server or two
-// servers. Each further action states for which answer it applies. There are two exceptions: a node
-// that the operator has drained only has to be removed, and no repair is known for a new voter that
+// servers. Each further action states for which answer it applies. There are two exceptions: the step
+// for a node that is being drained offers its removal at once, and no repair is known for a new voter that
 // was never reached.
 func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.List {
 	running := status.NodeAtAddressOf(down)

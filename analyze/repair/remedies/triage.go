@@ -169,7 +169,7 @@ type missingNodes struct {
 	// onRetainedVolume exit at every start, because they use the volume of a removed node: see
 	// OnRetainedVolumes.
 	onRetainedVolume []cluster.NodeID
-	// beingRemoved were drained by the operator, who is not going to start them again.
+	// beingRemoved are being drained by the operator, who may not want to start them again.
 	beingRemoved []cluster.NodeID
 	// outdated are nodes that the cluster does not need, and whose release is too old to rejoin it.
 	outdated []cluster.NodeID

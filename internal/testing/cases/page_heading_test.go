@@ -31,7 +31,7 @@ var (
 	firstLinkPattern = regexp.MustCompile(`<p class="first">.*?href="#([^"]*)">(.*?)</a>( <span)?`)
 	// firstStepPattern matches the first step of a plan, with its number, if it has one.
 	firstStepPattern = regexp.MustCompile(`(?s)<ol class="steps">(?:<li><p><b>Before.*?</ul></li>)?<li(?: value="(\d+)")?>(.*?)</li>`)
-	vaguePattern     = regexp.MustCompile(`^(Check the result|Leave the rest|No repair is|Find out more|Correct the configuration\.|Prevent further|If the old disk)`)
+	vaguePattern     = regexp.MustCompile(`^(Check the result|Wait for the next report|No repair is|Find out more|Correct the configuration\.|Prevent further|If the old disk)`)
 )
 
 // checkHeading compares the first heading and the colours of the page that command writes with its exit

@@ -95,7 +95,7 @@
   json:
     'captures.0.plan.#(stage=="repair")#.action': [snapshot-replicas, start-nodes, check-again, no-known-repair]
   says: ['cannot be sealed', 'old disk of N2 is gone']
-  never: ['OUTAGE', 'logs reconfigure', 'Finish removing']
+  never: ['OUTAGE', 'logs reconfigure', 'finish removing']
 - run: removable N2 only-copy-stopped/drained.tar.gz
   exit: [1]
   says: ['old disk of N2 is gone']

@@ -317,3 +317,15 @@
 - run: removable --role worker N1 worker-role-given-back-still-draining.tar.gz
   exit: [1]
   says: ['N3 has the role, but is drained']
+
+# N3 is an active worker and ingress. It was drained of its logs and its vote, to drop those roles, and has crashed.
+- run: check worker-crashed-before-dropping-roles.tar.gz
+  exit: [0]
+  says: ['If N3 is to stay.*start it', 'If N3 is to leave']
+
+# N4 has only the metadata-server role, is on standby, and has crashed. Its leftover storage state was edited to disabled.
+- run: check standby-left-disabled-is-down.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="node-dead")#.fingerprint': [node-dead@node/N4]
+    'captures.0.plan.0.action': start-nodes
