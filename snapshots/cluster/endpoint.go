@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// DefaultNodePort is the port on which nodes connect to each other, unless they set another.
+const DefaultNodePort = "5122"
+
 // An Endpoint is a parsed and normalized network address.
 type Endpoint struct {
 	// Scheme is in lower case, such as "http" or "unix".
@@ -19,15 +22,17 @@ type Endpoint struct {
 }
 
 // ParseEndpoint parses an address of the form http://host:port/, https://host:port/, unix:/path or
-// host:port. The port defaults to that of the scheme. The host of an address such as http://:5122/
-// defaults to 127.0.0.1, as in Restate 1.8.1 (net/address.rs). The result is false if the address is
-// malformed, or has neither a host nor a port.
+// host:port. The port defaults to that of the scheme or, without a scheme, to DefaultNodePort. The
+// host of an address such as http://:5122/ defaults to 127.0.0.1. Both defaults are those of Restate
+// 1.8.1 (net/address.rs). The result is false if the address is malformed, or has neither a host nor
+// a port.
 func ParseEndpoint[Address ~string](input Address) (Endpoint, bool) {
 	address := string(input)
 	if strings.HasPrefix(address, "unix:") {
 		return Endpoint{Scheme: "unix"}, true
 	}
-	if !strings.Contains(address, "://") {
+	hasScheme := strings.Contains(address, "://")
+	if !hasScheme {
 		address = "http://" + address
 	}
 	parsed, err := url.Parse(address)
@@ -43,7 +48,9 @@ func ParseEndpoint[Address ~string](input Address) (Endpoint, bool) {
 		e.IP = ip.Unmap()
 		e.Host = e.IP.String()
 	}
-	if e.Port == "" {
+	if e.Port == "" && !hasScheme {
+		e.Port = DefaultNodePort
+	} else if e.Port == "" {
 		e.Port = map[string]string{"http": "80", "https": "443"}[e.Scheme]
 	}
 	return e, true

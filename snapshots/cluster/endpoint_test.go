@@ -15,6 +15,7 @@ func TestParseEndpoint_Normalizes(t *testing.T) {
 	}{
 		"upper case":          {"HTTP://Node:5122/", parts{"http", "node", "5122"}, true},
 		"default scheme":      {"node:5122", parts{"http", "node", "5122"}, true},
+		"only a host":         {"node", parts{"http", "node", "5122"}, true},
 		"default HTTP port":   {"http://node", parts{"http", "node", "80"}, true},
 		"default HTTPS port":  {"https://node", parts{"https", "node", "443"}, true},
 		"IPv4 mapped to IPv6": {"[::ffff:10.0.0.1]:1", parts{"http", "10.0.0.1", "1"}, true},
