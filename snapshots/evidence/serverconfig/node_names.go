@@ -48,6 +48,21 @@ func (s *Server) NodeNames() (NodeNames, error) {
 	return names, nil
 }
 
+// maxPodHosts limits the result of PodHosts.
+const maxPodHosts = 100
+
+// PodHosts returns the host names that the headless Service of a StatefulSet gives to its pods, such
+// as restate-0.restate-cluster. It returns nil for any other server.
+func (s *Server) PodHosts() (hosts []string) {
+	if c := s.Container; c != nil && c.podDomain != "" {
+		for i := range min(c.Replicas, maxPodHosts) {
+			pod := strings.Replace(c.hostname, ordinalPlaceholder, strconv.Itoa(c.firstOrdinal+i), 1)
+			hosts = append(hosts, pod+"."+c.podDomain)
+		}
+	}
+	return hosts
+}
+
 // Match checks a node name against n. isOwn is true if the workload would give this name to a node,
 // provided that it had enough replicas. isStarted is true if it does so with its actual number of
 // replicas.

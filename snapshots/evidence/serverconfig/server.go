@@ -65,6 +65,8 @@ type Container struct {
 	// HasExternalSettings is true if settings may also come from a source that was not read, such
 	// as a secret or a script. An absent setting then need not have its default value.
 	HasExternalSettings bool
+	// IsOperated is true for a RestateCluster, whose pods the Restate operator defines.
+	IsOperated bool
 	// OperatorProvisions is true if the Kubernetes operator provisions the cluster, rather than a
 	// node.
 	OperatorProvisions bool
@@ -75,6 +77,12 @@ type Container struct {
 	// IsAutoscaled is true if an autoscaler in the manifest overrides Replicas.
 	IsAutoscaled bool
 
+	// isOverride is true if another file has to supply the image, as for compose.override.yaml or a
+	// patch of Kustomize.
+	isOverride bool
+	// podDomain follows the name of a pod in its host name, and is "" unless a StatefulSet runs the
+	// pods. It is SERVICE or, if the manifest shows the namespace, SERVICE.NAMESPACE.svc.
+	podDomain string
 	// runsScript is true if another program starts the server. It can override any setting.
 	runsScript bool
 	// hasReplicaCount is false if Replicas is only a guess.
@@ -204,6 +212,29 @@ func (s *Server) Roles() (roles []cluster.Role, ok bool) {
 	}
 	runsScript := s.Container != nil && s.Container.runsScript
 	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles", s.Release()) && !runsScript
+}
+
+// MetadataAddressesKey returns the setting that holds the server's list of metadata addresses. That is
+// metadata-client.addresses, unless only the older metadata-client.address is set, which Restate
+// takes for a list of one.
+func (s *Server) MetadataAddressesKey() string {
+	const current, older = "metadata-client.addresses", "metadata-client.address"
+	isEmpty := !s.Has(current) || s.Get(current) != nil && len(s.Strings(current)) == 0
+	if isEmpty && s.Has(older) {
+		return older
+	}
+	return current
+}
+
+// MetadataAddresses returns the list of metadata addresses with which the server starts, which is
+// empty by default. isShown is false if the list is invalid, or may come from a source that was not
+// read, such as the file that an override extends.
+func (s *Server) MetadataAddresses() (list []string, isShown bool) {
+	key := s.MetadataAddressesKey()
+	if !s.Has(key) {
+		return nil, s.UsesDefault(key) && !s.Container.isOverride
+	}
+	return s.Strings(key), s.Get(key) != nil && !s.HasInvalidValue(key, s.Release())
 }
 
 // showsAllSettings reports whether every source of the server's settings was read.
