@@ -147,3 +147,19 @@ func TestNew_KeepsReportOnSettingsAndPastedText(t *testing.T) {
 		})
 	}
 }
+
+// New fails if a rule gives another result on the copy, as metadata-address-single would if the pods
+// no longer had names under the Service that they list.
+func TestNew_KeepsPodsUnderTheirService(t *testing.T) {
+	captures, err := load.Find(testpath.Captures("pods/listed-service-has-no-metadata-server.tar.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, keep := range map[string][]string{"all names replaced": nil, "nodes kept": {redact.KeepNodes}} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := redact.New(captures[0], "test", keep...); err != nil {
+				t.Errorf("New() returned %v, want a copy", err)
+			}
+		})
+	}
+}

@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
@@ -31,6 +32,14 @@ func (r *rewriter) learnContainers(configs []*serverconfig.Server) {
 			if path.Ext(name) != ".toml" && !slices.ContainsFunc(configs, isTOML) {
 				r.envFiles = append(r.envFiles, name)
 			}
+		}
+		for _, pod := range config.PodHosts() {
+			r.learnHost(false, pod)
+		}
+		// A rule asks whether a list leads to such pods. The manifest does not define the name of their
+		// Service, so a pseudonym would lead nowhere.
+		if roles, _ := config.Roles(); config.Container.IsOperated && !slices.Contains(roles, cluster.RoleMetadataServer) {
+			r.kept[serverconfig.OperatorService] = true
 		}
 		host, _ := config.Get("advertised-host").(string)
 		address, _ := config.Get("advertised-address").(string)

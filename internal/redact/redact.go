@@ -149,7 +149,7 @@ func (p *pseudonymizer) learnNames(capture *evidence.Capture, keep []string) {
 	if used := capture.EffectiveMetadata(); used.Nodes != nil {
 		for node := range used.Nodes.All() {
 			if address, err := url.Parse(string(node.Address)); err == nil {
-				p.learn("host", keepsNodes, address.Hostname())
+				p.learnHost(keepsNodes, address.Hostname())
 			}
 			p.learn("node", keepsNodes, string(node.Name))
 		}

@@ -45,7 +45,7 @@ func (s *Series) AddLog(file load.LogFile, logs []*serverlog.Log) {
 		for _, process := range log.Processes {
 			host, _, _ := net.SplitHostPort(process.AdvertisedAddress) // empty if unknown
 			s.names.learn("cluster", false, process.Cluster)
-			s.names.learn("host", keepsNodes, host)
+			s.names.learnHost(keepsNodes, host)
 			s.names.learn("node", keepsNodes, process.Name)
 		}
 	}
