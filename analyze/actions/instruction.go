@@ -20,6 +20,9 @@ type Instruction struct {
 	// IsSetup is true if the instruction prepares the operator's shell, and so is needed only once for
 	// a list of steps: see WithOneSetup.
 	IsSetup bool
+	// IsLasting is true if the instruction also covers all later steps, so that a list of steps prints it
+	// only once: see WithOneSetup.
+	IsLasting bool
 }
 
 // Equal reports whether i and other have the same text, command and outcome.

@@ -102,14 +102,16 @@ func TestWithOneSetup_KeepsTheFirstOnEachPath(t *testing.T) {
 		"a step before the fork": {[]Branch{"", DiskKept, DiskLost}, []int{2, 1, 1}},
 		"the fork comes first":   {[]Branch{DiskKept, DiskKept, DiskLost}, []int{2, 1, 2}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			steps := lists.Map(test.branches, func(branch Branch) Step {
-				return Step{Branch: branch, Preconditions: Instructions{{IsSetup: true}, {}}}
+		for kind, once := range map[string]Instruction{"setup": {IsSetup: true}, "lasting": {IsLasting: true}} {
+			t.Run(name+"/"+kind, func(t *testing.T) {
+				steps := lists.Map(test.branches, func(branch Branch) Step {
+					return Step{Branch: branch, Preconditions: Instructions{once, {}}}
+				})
+				got := lists.Map(WithOneSetup(steps), func(step Step) int { return len(step.Preconditions) })
+				if !slices.Equal(got, test.want) {
+					t.Errorf("the steps have %v preconditions, want %v", got, test.want)
+				}
 			})
-			got := lists.Map(WithOneSetup(steps), func(step Step) int { return len(step.Preconditions) })
-			if !slices.Equal(got, test.want) {
-				t.Errorf("the steps have %v preconditions, want %v", got, test.want)
-			}
-		})
+		}
 	}
 }

@@ -426,7 +426,9 @@ func (m *model) joinInstruction(ids []cluster.NodeID) message.Message {
 // precede step, unless that result is nil.
 func (m *model) addJoinInstruction(step *actions.Step, ids []cluster.NodeID) {
 	if text := m.joinInstruction(ids); text != nil {
-		step.Preconditions = append(step.Preconditions, actions.Instruction{Text: text, Outcome: message.New(joiningInPods)})
+		step.Preconditions = append(step.Preconditions, actions.Instruction{
+			Text: text, Outcome: message.New(joiningInPods), IsLasting: len(ids) == 0, // "on any new node"
+		})
 	}
 }
 
