@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -34,37 +35,32 @@ var MetadataAddressSingle = &lint.Rule{
 type faultyList struct {
 	node *snapshots.Node
 	pos  text.Position
-	// servers are the metadata servers in the list. nonServers are the running nodes in it that lack
-	// that role.
-	servers, nonServers []cluster.NodeID
-	// hasFewServers is true if the node has no metadata server of its own, and the list leads to at most
-	// one, although the store has other members.
-	hasFewServers bool
+	health.Start
+	// servers are the other metadata servers in the list.
+	servers []cluster.NodeID
 }
 
 func checkMetadataAddressSingle(pass *diagnosis.Pass) {
-	nodes := pass.Snapshot.Nodes
+	nodes, facts := pass.Snapshot.Nodes, pass.Health.Evidence()
 	members := snapshots.NodeIDs(nodes.Registered(func(n *snapshots.Node) bool { return isMetadataServer(n) && n.IsMetadataMember() }))
-	if len(members) == 0 || lists.All(inspect.RegisteredNodes(pass), isMetadataServer) {
+	if len(members) == 0 || lists.All(snapshots.NodeIDs(inspect.RegisteredNodes(pass)), facts.StartsWithMetadataServer) {
 		return
 	}
 	faulty := findFaultyLists(pass, members)
 	// A voter needs its role back anyway, which also corrects the lists that have it.
-	isVoter := func(id cluster.NodeID) bool { return pass.Health.Evidence().IsVoterWithoutRole(nodes.Get(id)) }
-	needsEdit := func(list faultyList) bool { return len(list.nonServers) == 0 || !lists.All(list.nonServers, isVoter) }
+	isVoter := func(id cluster.NodeID) bool { return facts.IsVoterWithoutRole(nodes.Get(id)) }
+	needsEdit := func(list faultyList) bool { return len(list.NonServers) == 0 || !lists.All(list.NonServers, isVoter) }
 	clients := lists.Map(lists.Filter(faulty, needsEdit), func(list faultyList) cluster.NodeID { return list.node.ID })
-	replace := remedies.ReplaceMetadataAddresses(members, clients...)
+	replace := remedies.ReplaceMetadataAddresses(nodes, members, lists.SortedUnion(clients, pass.Health.MayBeDownForAddresses())...)
 	for _, list := range faulty {
 		finding := lint.Finding{Subject: lint.NodeSubject(list.node), Pos: list.pos, Actions: actions.List{replace}}
 		if !needsEdit(list) {
-			finding.Actions = actions.List{actions.RestoreMetadataRole.For(message.Nodes(list.nonServers...))}
+			finding.Actions = actions.List{actions.RestoreMetadataRole.For(message.Nodes(list.NonServers...))}
 		}
-		// A list without a running server stops every start, which is worse than stopping some.
-		findsNoServer := list.hasFewServers && lists.All(list.servers, pass.Health.IsUnresponsive)
-		if len(list.nonServers) > 0 && !findsNoServer {
-			reportListedNonServers(pass, list.nonServers, finding)
+		if list.Outlook == health.StartCanFail {
+			reportListedNonServers(pass, list, finding)
 		} else {
-			reportFewAddresses(pass, list.node, list.servers, finding)
+			reportFewAddresses(pass, list, finding)
 		}
 	}
 }
@@ -88,57 +84,61 @@ func findFaultyLists(pass *diagnosis.Pass, members []cluster.NodeID) (faulty []f
 	})
 	for _, node := range nodes {
 		setting := pass.Capture.Live.SettingOf(node.ID, evidence.SettingMetadataAddresses)
-		list := faultyList{node: node, nonServers: lists.Filter(addresses[node.ID].NonServers, pass.Health.IsUp)}
-		isClient := !isMetadataServer(node)
+		isClient := !pass.Health.Evidence().StartsWithMetadataServer(node.ID)
 		pass.Require(setting != nil || !hasRunningClient && (allAgree || !isClient), documents.LiveConfig)
 		if setting == nil && !allAgree {
 			continue
 		}
 		setting = cmp.Or(setting, reported[0])
 		own := addresses[setting.Node]
-		list.pos, list.servers = setting.Pos(), own.Servers
-		list.hasFewServers = isClient && len(own.Servers) <= 1 &&
-			own.LeadToServerWithout(own.Servers...) == sim.No && !lists.IsSubset(members, own.Servers)
-		if list.hasFewServers || len(list.nonServers) > 0 {
+		if setting.Node != node.ID {
+			own.NonServers = nil
+		}
+		list := faultyList{
+			node: node, pos: setting.Pos(), servers: lists.Without(own.Servers, []cluster.NodeID{node.ID}),
+			Start: pass.Health.JudgeStart(node.ID, own, health.ServerChange{}),
+		}
+		// A list that has all members cannot be improved, even if they are few or down.
+		dependsOnOne := isClient && len(own.Servers) == 1 && own.LeadToServerWithout(own.Servers...) == sim.No
+		hasFewServers := (dependsOnOne || list.Outlook == health.StartMustFail) && !lists.IsSubset(members, own.Servers)
+		if hasFewServers || len(list.NonServers) > 0 {
 			faulty = append(faulty, list)
 		}
 	}
 	return faulty
 }
 
-// reportListedNonServers completes and reports the finding about a node whose setting
-// metadata-client.addresses lists the given running nodes, which lack the metadata-server role.
-//
-// The node does not count as Unstartable. Only some of its starts fail, and a restart may be the only
-// way to apply the corrected list.
-func reportListedNonServers(pass *diagnosis.Pass, listed []cluster.NodeID, finding lint.Finding) {
+// reportListedNonServers completes and reports the finding about a list that has running nodes without
+// the metadata-server role, so that some starts of its node fail.
+func reportListedNonServers(pass *diagnosis.Pass, list faultyList, finding lint.Finding) {
 	const phrase = "can exit at startup: metadata-client.addresses lists a node without the metadata-server role"
-	finding.Observed = "the list has " + wording.JoinAnd(listed) + ", running without that role"
+	finding.Observed = "the list has " + wording.JoinAnd(list.NonServers) + ", running without that role"
 	finding.Expected = "only the addresses of metadata servers"
 	finding.Why = "A starting node asks a random address of the list, and exits if a node without that role responds."
+	finding.MayNotStart = []cluster.NodeID{list.node.ID}
 	pass.ReportAs(lint.Predicate{One: phrase, Many: phrase}, finding)
 }
 
-// reportFewAddresses completes and reports the finding about a node whose setting
-// metadata-client.addresses leads to at most one metadata server. The argument listed holds that
-// server, if any, which may no longer be a member of the metadata store.
-func reportFewAddresses(pass *diagnosis.Pass, node *snapshots.Node, listed []cluster.NodeID, finding lint.Finding) {
+// reportFewAddresses completes and reports the finding about a list that leads to only one metadata
+// server, or to none that is running. A listed server may no longer be a member of the metadata store.
+func reportFewAddresses(pass *diagnosis.Pass, list faultyList, finding lint.Finding) {
+	id, mustFail := list.node.ID, list.Outlook == health.StartMustFail
 	phrase := "cannot rejoin the cluster after a restart"
 	finding.Observed = "metadata-client.addresses lists no metadata server"
 	finding.Expected = "the addresses of all metadata servers"
 	finding.Why = "The node needs a metadata server at every start."
-	canStart := false
-	if len(listed) == 1 {
-		server := listed[0].String()
-		phrase += " unless " + server + " is up"
-		finding.Observed = "metadata-client.addresses lists only one metadata server"
-		finding.Why = "If the node restarts while " + server + " is down, it cannot rejoin the cluster."
-		if canStart = !pass.Health.IsUnresponsive(listed[0]); !canStart && pass.Health.IsUnresponsive(node.ID) {
-			finding.Why = server + " is down. If " + node.ID.String() + " is running, it is waiting for " + server + "."
+	if len(list.servers) > 0 {
+		phrase += " unless " + wording.JoinOr(list.servers) + " is up"
+		finding.Observed = "metadata-client.addresses lists only " +
+			wording.Plural(len(list.servers), "one metadata server", "metadata servers that are down")
+		areDown := wording.ListWithVerb(list.servers, "is", "are") + " down"
+		finding.Why = "If the node restarts while " + areDown + ", it cannot rejoin the cluster."
+		if mustFail && pass.Health.IsUnresponsive(id) {
+			finding.Why = areDown + ". If " + id.String() + " is running, it is waiting for " + wording.JoinOr(list.servers) + "."
 		}
 	}
-	if !canStart && !pass.Health.IsUnresponsive(node.ID) {
-		finding.Unstartable = []cluster.NodeID{node.ID}
+	if mustFail && !pass.Health.IsUnresponsive(id) {
+		finding.Unstartable = []cluster.NodeID{id}
 	}
 	pass.ReportAs(lint.Predicate{One: phrase, Many: phrase}, finding)
 }

@@ -37,7 +37,7 @@ func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
 			hasPeers := len(configs) > 1 || isSharedConfig(config) || configuredCopies(config) > 1
 			mustJoin := hasPeers && config != provisioner
 			if mustJoin {
-				requireSettings(pass, config, evidence.SettingMetadataAddresses)
+				requireSettings(pass, config, config.MetadataAddressesKey())
 			}
 			findsOnlyItself := mustJoin && listsOnlyOwnAddress(config, owners)
 			if findsOnlyItself || lacksMetadataSource(config) {
@@ -61,14 +61,15 @@ func countEndpointOwners(configs []*serverconfig.Server) map[cluster.Endpoint]in
 // reportNoPeerAddress reports a server that has the address of no other metadata server.
 func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server) {
 	name, shared := describeServers(config)
-	written := config.Spelling(evidence.SettingMetadataAddresses)
+	key := config.MetadataAddressesKey()
+	written := describeAddressSetting(config)
 	finding := lint.Finding{
 		Subject:  serverSubject(config, evidence.SettingMetadataAddresses),
 		Title:    name + " would not find the other nodes",
-		Observed: evidence.SettingMetadataAddresses + " lists no other node",
+		Observed: key + " lists no other node",
 		Expected: "the addresses of all metadata servers",
 		Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
-		Pos:      config.Pos(evidence.SettingMetadataAddresses),
+		Pos:      config.Pos(key),
 		Actions:  advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
 	}
 	if lacksMetadataSource(config) {
@@ -90,17 +91,26 @@ func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server) {
 // lacksMetadataSource reports whether a containerized node has neither the metadata-server role nor
 // the address of a metadata server.
 func lacksMetadataSource(config *serverconfig.Server) bool {
-	return config.Container != nil && lacksRole(config, "metadata-") &&
-		!config.Has("metadata-client.address") &&
-		settingMatches(config, evidence.SettingMetadataAddresses, unsetPattern)
+	addresses, isShown := config.MetadataAddresses()
+	return config.Container != nil && lacksRole(config, "metadata-") && isShown && len(addresses) == 0
+}
+
+// describeAddressSetting names the setting that a step has to give a list of metadata addresses. The
+// older key takes only one address, and Restate rejects a configuration that has both keys.
+func describeAddressSetting(config *serverconfig.Server) string {
+	key := config.MetadataAddressesKey()
+	if key == evidence.SettingMetadataAddresses {
+		return config.Spelling(key)
+	}
+	return config.SpellingLike(evidence.SettingMetadataAddresses, key) + ", in place of " + config.Spelling(key) + ","
 }
 
 func listsOnlyOwnAddress(config *serverconfig.Server, owners map[cluster.Endpoint]int) bool {
-	if !config.Has(evidence.SettingMetadataAddresses) {
-		return config.UsesDefault(evidence.SettingMetadataAddresses)
+	addresses, isShown := config.MetadataAddresses()
+	if !config.Has(config.MetadataAddressesKey()) {
+		return isShown
 	}
 	shared := isSharedConfig(config)
-	addresses := config.Strings(evidence.SettingMetadataAddresses)
 	return len(addresses) > 0 && lists.All(addresses, func(address string) bool {
 		return isOwnAddress(config, address, shared, owners)
 	})
@@ -111,7 +121,7 @@ func listsOnlyOwnAddress(config *serverconfig.Server, owners map[cluster.Endpoin
 // the servers that advertise each endpoint; an endpoint with several owners identifies none.
 func isOwnAddress(config *serverconfig.Server, address string, shared bool, owners map[cluster.Endpoint]int) bool {
 	target, ok := cluster.ParseEndpoint(address)
-	ownPort := "5122"
+	ownPort := cluster.DefaultNodePort
 	for _, own := range slices.Concat(config.Strings("bind-address"), config.Strings("advertised-address")) {
 		if own, ok := cluster.ParseEndpoint(own); ok {
 			ownPort = own.Port

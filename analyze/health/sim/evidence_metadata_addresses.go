@@ -1,12 +1,14 @@
 package sim
 
 import (
+	"net"
 	"slices"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/text"
 )
 
 // MetadataAddresses describes which nodes one node can find through its setting
@@ -14,15 +16,17 @@ import (
 //
 // Measured with Restate 1.7.12 and 1.8.1: a running node keeps track of the members of the metadata
 // store by itself. A starting node asks a random address of this list, to which a metadata server
-// adds its own. It tries another address if nothing responds, but exits if a node without the
-// metadata-server role responds. The captured list is that of the next start, because a running node
-// reloads its configuration file within seconds.
+// adds its own, and picks a random IP address of a name that has several. It tries another address if
+// nothing responds, but exits if a node without the metadata-server role responds.
 type MetadataAddresses struct {
-	// Servers are the registered nodes with the metadata-server role whose advertised addresses are in
-	// the list, and NonServers those without the role. Both are in ascending order.
+	// Servers are the registered nodes with the metadata-server role to which the list leads, and
+	// NonServers those without the role. Both are in ascending order. See cluster.AddressBook.
 	Servers, NonServers []cluster.NodeID
-	// HasOnlyNodes is true if each address in the list, if any, is that of a registered node.
-	HasOnlyNodes bool
+	// Unmatched are the network addresses that lead to no registered node, as "host:port".
+	Unmatched []text.Untrusted
+	// IsShown is true if the three lists above cover all addresses with which the node would start. It
+	// is false if the setting is unknown, or has a Unix socket.
+	IsShown bool
 	// isExplained is true if every address in the list is accounted for, so that none can lead to a
 	// metadata server outside Servers.
 	isExplained bool
@@ -70,57 +74,86 @@ func (e *ClusterEvidence) MatchMetadataAddresses(
 	if len(values) == 0 || e.Capture.MetadataStore.IsExternal {
 		return byNode
 	}
-	nodesAt, tombstones := make(map[hostAndPort][]*snapshots.Node), 0
+	var book cluster.AddressBook[listedNode]
+	registered := e.Capture.Nodes.Registered(func(*snapshots.Node) bool { return true })
+	addresses := lists.Map(registered, func(node *snapshots.Node) cluster.Endpoint {
+		address, _ := cluster.ParseEndpoint(node.Address)
+		return cluster.Endpoint{Host: address.Host, Port: address.Port}
+	})
+	// If a server shares its address with a node without the role, either may be a leftover entry.
+	mayBeServer := make(map[cluster.Endpoint]bool)
+	for i, node := range registered {
+		mayBeServer[addresses[i]] = mayBeServer[addresses[i]] || !node.LacksRole(cluster.RoleMetadataServer)
+	}
+	for i, node := range registered {
+		book.Add(addresses[i], listedNode{node.ID, node.HasRole(cluster.RoleMetadataServer), !mayBeServer[addresses[i]]})
+	}
+	tombstones := 0
 	for node := range e.Capture.Nodes.All() {
 		if node.Removed {
 			tombstones++
-		} else if address := hostAndPortOf(string(node.Address)); address.host != "" {
-			nodesAt[address] = append(nodesAt[address], node)
 		}
 	}
 	for id, list := range values {
-		byNode[id] = matchAddresses(list, nodesAt, tombstones)
+		own, _ := cluster.ParseEndpoint(e.Capture.Nodes.Get(id).Address)
+		byNode[id] = matchAddresses(list, &book, own.Namespace(), tombstones)
 	}
 	return byNode
 }
 
-// matchAddresses compares one node's list of metadata addresses with the addresses that the
-// registered nodes advertise, which are the keys of nodesAt. tombstones is the number of removed
-// nodes.
-func matchAddresses(list []string, nodesAt map[hostAndPort][]*snapshots.Node, tombstones int) MetadataAddresses {
-	var servers, nonServers []cluster.NodeID
-	seen, unmatched := make(map[hostAndPort]bool), 0
-	for _, address := range lists.Map(list, hostAndPortOf) {
-		if seen[address] {
+// A listedNode is a registered node to which an address can lead. It may be unknown whether a metadata
+// server responds there.
+type listedNode struct {
+	id                    cluster.NodeID
+	isServer, isNonServer bool
+}
+
+// matchAddresses looks up the list of metadata addresses of a node in book, which has the registered
+// nodes. namespace is that of the node's pod, or "". tombstones is the number of removed nodes.
+func matchAddresses(
+	list []string, book *cluster.AddressBook[listedNode], namespace string, tombstones int,
+) MetadataAddresses {
+	matched := MetadataAddresses{IsShown: true}
+	seen, unmatched := make(map[string]bool), 0
+	for _, written := range list {
+		address, _ := cluster.ParseEndpoint(written)
+		hostAndPort := net.JoinHostPort(address.Host, address.Port)
+		if seen[hostAndPort] {
 			continue
 		}
-		seen[address] = true
-		if nodesAt[address] == nil {
+		seen[hostAndPort] = true
+		nodes := book.Resolve(address, namespace)
+		if address.Host == "" {
+			matched.IsShown = false
+		} else if nodes == nil {
+			matched.Unmatched = append(matched.Unmatched, text.Untrusted(hostAndPort))
+		}
+		if nodes == nil {
 			unmatched++
 		}
-		// If a server shares its address with a node without the role, either may be a leftover entry.
-		isServer := func(node *snapshots.Node) bool { return !node.LacksRole(cluster.RoleMetadataServer) }
-		for _, node := range nodesAt[address] {
-			if node.HasRole(cluster.RoleMetadataServer) {
-				servers = append(servers, node.ID)
-			} else if !slices.ContainsFunc(nodesAt[address], isServer) {
-				nonServers = append(nonServers, node.ID)
+		for _, node := range nodes {
+			if node.isServer {
+				matched.Servers = append(matched.Servers, node.id)
+			} else if node.isNonServer {
+				matched.NonServers = append(matched.NonServers, node.id)
 			}
 		}
 	}
+	matched.Servers, matched.NonServers = lists.SortedUnion(matched.Servers), lists.SortedUnion(matched.NonServers)
 	namesNode := unmatched < len(seen)
-	return MetadataAddresses{
-		Servers:      lists.SortedUnion(servers),
-		NonServers:   lists.SortedUnion(nonServers),
-		HasOnlyNodes: unmatched == 0,
-		isExplained:  unmatched == 0 || namesNode && unmatched <= tombstones,
-	}
+	matched.isExplained = unmatched == 0 || namesNode && unmatched <= tombstones
+	return matched
 }
 
-// A hostAndPort identifies a server. It is the zero value for an invalid address or a Unix socket.
-type hostAndPort struct{ host, port string }
-
-func hostAndPortOf(address string) hostAndPort {
-	endpoint, _ := cluster.ParseEndpoint(address)
-	return hostAndPort{endpoint.Host, endpoint.Port}
+// StartsWithMetadataServer reports whether the registered node id would run a metadata server after a
+// restart. A running node shows the roles of its next start once it has reloaded an edited file. A
+// member of the metadata store counts as keeping the role, because such an edit has to be undone.
+func (e *ClusterEvidence) StartsWithMetadataServer(id cluster.NodeID) bool {
+	node := e.Capture.Nodes.Get(id)
+	var next []string
+	if setting := e.Capture.Live.SettingOf(id, "roles"); setting != nil && !node.IsMetadataMember() {
+		next = setting.StringList()
+	}
+	return node.HasRole(cluster.RoleMetadataServer) &&
+		(len(next) == 0 || slices.Contains(next, string(cluster.RoleMetadataServer)))
 }

@@ -69,7 +69,17 @@ var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeRe
 // one of unjoinedNodeActions and some of its nodes may only be waiting for the metadata store. A
 // correction needs a restart, so the notice also states whether that is safe. Measured with Restate
 // 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined within 8 s of a restart.
+//
+// A step that starts nodes gets a notice if their list may be the reason why they are down.
 func (m *model) addMetadataAddressNotice(step *actions.Step) {
+	if m.isAssessed() && (step.Action == actions.StartNodes || step.Action == actions.StartAnyNode) {
+		isStarted := func(id cluster.NodeID) bool { return slices.Contains(step.Args.Nodes, id) }
+		if ids := lists.Filter(m.status.MayBeDownForAddresses(), isStarted); len(ids) > 0 {
+			step.Preconditions = append(step.Preconditions, actions.Instruction{Text: message.New(
+				"Check that metadata-client.addresses of {} leads only to nodes with the metadata-server role. "+
+					"Other nodes have a list that makes a starting node exit.", ids)})
+		}
+	}
 	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, step.Action) {
 		return
 	}

@@ -66,9 +66,9 @@ func TestAddRestartInstructions_Decisions(t *testing.T) {
 		action actions.Action
 		want   int
 	}{
-		{"the spare keeps up", nil, remedies.ReplaceMetadataAddresses(nodeList{3}, 1), 0},
-		{"the spare is behind", behind, remedies.ReplaceMetadataAddresses(nodeList{3}, 1), 1},
-		{"the node of that spare restarts", behind, remedies.ReplaceMetadataAddresses(nodeList{3}, 2), 0},
+		{"the spare keeps up", nil, remedies.ReplaceMetadataAddresses(given.Cluster(t).Nodes, nodeList{3}, 1), 0},
+		{"the spare is behind", behind, remedies.ReplaceMetadataAddresses(given.Cluster(t).Nodes, nodeList{3}, 1), 1},
+		{"the node of that spare restarts", behind, remedies.ReplaceMetadataAddresses(given.Cluster(t).Nodes, nodeList{3}, 2), 0},
 		{"all workers get a destination", given.NoRepository, round, 1},
 		{"they get it while data is at risk", given.All(given.NoRepository, atRisk), round, 1},
 	} {

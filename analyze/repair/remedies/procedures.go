@@ -264,11 +264,14 @@ const VerifyUndoneEdit = "The report on a new capture no longer has this step. O
 // ReplaceMetadataAddresses returns the action that sets metadata-client.addresses on each of the given
 // clients to the addresses of the given servers. Adding addresses would keep those that make a
 // starting node exit: see sim.MetadataAddresses.
-func ReplaceMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
+func ReplaceMetadataAddresses(
+	nodes *snapshots.NodesConfiguration, servers []cluster.NodeID, clients ...cluster.NodeID,
+) actions.Action {
 	action := actions.RestartWithChange.For(message.Nodes(clients...))
-	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(
-		"Replace metadata-client.addresses of {nodes} with the addresses of {other nodes}. " +
-			"A node may not reload its file, so verify the change on a new capture. " +
-			"Restart {the node if it still has the old list|those that still have the old list, one at a time}.")
+	args := message.Args{Nodes: clients, OtherNodes: servers}
+	action.Do = args.Expand("Replace metadata-client.addresses of {nodes} with the addresses of {other nodes}.").Append(
+		NewMetadataAddresses(nodes, servers),
+		message.New("A node may not reload its file, so verify the change on a new capture. "+
+			"Restart each node that still has the old list, one at a time."))
 	return action
 }

@@ -1,11 +1,11 @@
 package removable
 
 import (
-	"maps"
 	"slices"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/repair/remedies"
@@ -13,34 +13,51 @@ import (
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/text"
 )
 
 // This file decides whether the remaining nodes can still start after a metadata server has left, or
-// has dropped that role. That depends on their setting metadata-client.addresses: see
-// sim.MetadataAddresses.
+// after a node has dropped a role. That depends on their setting metadata-client.addresses: see
+// health.Status.JudgeStart.
 
-// applyManifest replaces the captured list of addresses of each node for which a manifest sets one.
+// applyManifest replaces the captured list of addresses of each node whose list a manifest shows.
 // servers has the definition with which the manifest starts each node.
 //
-// If the manifest takes a list from a variable or a secret, the captured list may or may not stay. It can
-// then still block the change, but no longer proves that the change is harmless.
+// If the manifest takes a list from elsewhere, such as a secret, the captured list may or may not stay.
+// It can then still block the change, but no longer proves that the change is harmless.
 func (r *removalChecker) applyManifest(servers map[cluster.NodeID]*serverconfig.Server) {
 	values := make(map[cluster.NodeID][]string)
 	for id, server := range servers {
-		if server.Get(evidence.SettingMetadataAddresses) != nil {
-			values[id] = server.Strings(evidence.SettingMetadataAddresses)
-		} else if captured, ok := r.addresses[id]; ok && server.Has(evidence.SettingMetadataAddresses) {
-			captured.HasOnlyNodes = false
+		if list, isShown := server.MetadataAddresses(); isShown {
+			values[id] = list
+		} else if captured, ok := r.addresses[id]; ok {
+			captured.IsShown = false
 			r.addresses[id] = captured
 		}
 	}
-	planned := r.status.Evidence().MatchMetadataAddresses(values)
-	r.listedInManifest = slices.Sorted(maps.Keys(planned))
-	harmed := r.clientsOfNonServers()
-	maps.Copy(r.addresses, planned)
-	r.correctedByManifest = lists.Without(harmed, r.clientsOfNonServers())
+	for id, planned := range lists.SortedEntries(r.status.Evidence().MatchMetadataAddresses(values)) {
+		before := r.judgeStart(id).Outlook
+		r.addresses[id], r.listedInManifest = planned, append(r.listedInManifest, id)
+		if after := r.judgeStart(id).Outlook; before >= health.StartCanFail && after < health.StartCanFail {
+			r.correctedByManifest = append(r.correctedByManifest, id)
+		} else if after > before {
+			r.worsenedByManifest = append(r.worsenedByManifest, id)
+		}
+	}
+}
+
+// judgeStart returns whether the node id would start after the change, and after the removal of
+// alsoRemoved.
+func (r *removalChecker) judgeStart(id cluster.NodeID, alsoRemoved ...cluster.NodeID) health.Start {
+	change := health.ServerChange{Removed: slices.Concat(r.removed, alsoRemoved), Demoted: r.demoted}
+	return r.status.JudgeStart(id, r.addresses[id], change)
+}
+
+// nodesWithOutlook returns, in ascending order, the staying nodes whose start after the change has the
+// given outlook.
+func (r *removalChecker) nodesWithOutlook(outlook health.StartOutlook) []cluster.NodeID {
+	return r.stayingNodes(func(id cluster.NodeID, _ sim.MetadataAddresses) bool { return r.judgeStart(id).Outlook == outlook })
 }
 
 // isBuiltInServer reports whether the given node has the metadata-server role, and the cluster does
@@ -71,13 +88,12 @@ func (r *removalChecker) stayingNodes(match func(cluster.NodeID, sim.MetadataAdd
 	}))
 }
 
-// addAddressBlocker adds a blocker for the nodes that stay, and could then fail to start. exiting and
-// stranded are results of clientsOfNonServers and strandedClients.
+// addAddressBlocker adds a blocker for the nodes that stay, and could then fail to start. Some starts of
+// the nodes exiting would fail, and all starts of the nodes stranded.
 func addAddressBlocker(blockers *blockerSummaries, exiting, stranded []cluster.NodeID) {
-	stranded = lists.Without(stranded, exiting)
 	message := wording.JoinNonEmpty("; ",
-		wording.If(len(exiting) > 0, wording.JoinAnd(exiting)+" could exit at startup, "+
-			"because metadata-client.addresses lists a node that would run without the metadata-server role"),
+		wording.If(len(exiting) > 0, wording.JoinAnd(exiting)+" can exit at startup, "+
+			"because metadata-client.addresses leads to a node that would run without the metadata-server role"),
 		wording.If(len(stranded) > 0, wording.JoinAnd(stranded)+" could not rejoin after a restart, "+
 			"because metadata-client.addresses lists no running metadata server that stays"))
 	if clients := lists.SortedUnion(exiting, stranded); len(clients) > 0 {
@@ -85,54 +101,64 @@ func addAddressBlocker(blockers *blockerSummaries, exiting, stranded []cluster.N
 	}
 }
 
-// clientsOfNonServers returns the staying nodes whose addresses include a node that will run without
-// the metadata-server role. A listed node that has stopped does no harm.
-func (r *removalChecker) clientsOfNonServers() []cluster.NodeID {
-	keepsRunning := func(other cluster.NodeID) bool { return r.status.IsUp(other) && !slices.Contains(r.removed, other) }
-	return r.stayingNodes(func(_ cluster.NodeID, addresses sim.MetadataAddresses) bool {
-		return lists.Overlap(slices.Concat(addresses.Servers, addresses.NonServers), r.demoted) ||
-			slices.ContainsFunc(addresses.NonServers, keepsRunning)
-	})
-}
-
-// strandedClients returns the staying nodes that will have no metadata server of their own, and whose
-// addresses lead to no running metadata server that stays, if the server id leaves or drops that role.
-// If several servers leave, a client counts only for those that it lists, and for itself.
+// strandedClients returns the staying nodes that could not start if the metadata server id left the
+// cluster. If several servers leave, a client counts only for those that it lists.
 func (r *removalChecker) strandedClients(id cluster.NodeID) []cluster.NodeID {
 	if len(r.addresses) == 0 || !r.isBuiltInServer(id) {
 		return nil
 	}
-	unusable := append(r.unusableServers(), id)
 	return r.stayingNodes(func(client cluster.NodeID, addresses sim.MetadataAddresses) bool {
-		isConcerned := !r.isBuiltInServer(client) && (len(addresses.Servers) == 0 || slices.Contains(addresses.Servers, id))
-		if client == id {
-			isConcerned = slices.Contains(r.demoted, id)
-		}
-		return isConcerned && addresses.LeadToServerWithout(unusable...) == sim.No
+		isConcerned := client != id && (len(addresses.Servers) == 0 || slices.Contains(addresses.Servers, id))
+		return isConcerned && r.judgeStart(client, id).Outlook == health.StartMustFail
 	})
 }
 
+// recordUnmatchedAddresses marks the change as undecided if it demotes a metadata server, and a list has
+// an address of no known node, which may be another name of that server. It returns the nodes with such
+// a list.
+func (r *removalChecker) recordUnmatchedAddresses() []cluster.NodeID {
+	servers := lists.Filter(r.demoted, r.isBuiltInServer)
+	if len(servers) == 0 {
+		return nil
+	}
+	clients := r.nodesWithOutlook(health.StartUnknown)
+	var unmatched []text.Untrusted
+	for _, id := range clients {
+		unmatched = lists.SortedUnion(unmatched, r.addresses[id].Unmatched)
+	}
+	if len(clients) > 0 {
+		r.undecided.Add("metadata addresses", "no known node has the "+wording.Plural(len(unmatched), "address ", "addresses ")+
+			wording.JoinAnd(unmatched)+". A load balancer or another name can lead to "+wording.JoinOr(servers))
+	}
+	return clients
+}
+
 // addressActions returns the actions that end the given blockers of the kind BlockedByMetadataAddress.
-// They replace each such list with the metadata servers that stay. The result is nil if no running
-// metadata server stays. The plan then adds metadata servers, and leaves the addresses to the next report.
-func (r *removalChecker) addressActions(blockers []Blocker) (list actions.List) {
+// They replace each such list, and the lists of the given clients, with the metadata servers that stay.
+// The result is nil if no running metadata server stays. The plan then adds metadata servers, and leaves
+// the addresses to the next report.
+func (r *removalChecker) addressActions(blockers []Blocker, clients ...cluster.NodeID) (list actions.List) {
 	staying := r.stayingServers()
 	if len(staying) == 0 {
 		return nil
 	}
-	var clients []cluster.NodeID
 	for _, blocker := range blockers {
 		if blocker.Kind == BlockedByMetadataAddress {
 			clients = lists.SortedUnion(clients, blocker.Nodes)
 		}
 	}
+	if len(clients) > 0 && len(r.demoted) > 0 {
+		clients = lists.SortedUnion(clients, lists.Without(r.status.MayBeDownForAddresses(), r.removed))
+	}
 	planned, running := lists.Split(clients, func(id cluster.NodeID) bool { return lists.HasSorted(r.listedInManifest, id) })
 	if len(planned) > 0 {
-		list = append(list, actions.EditConfiguration.Described(
-			"In the manifest, replace metadata-client.addresses of {} with the addresses of {}.", planned, staying))
+		edit := actions.EditConfiguration.Described(
+			"In the manifest, replace metadata-client.addresses of {} with the addresses of {}.", planned, staying)
+		edit.Args, edit.Do = message.Nodes(planned...), edit.Do.Append(remedies.NewMetadataAddresses(r.capture.Nodes, staying))
+		list = append(list, edit)
 	}
 	if len(running) > 0 {
-		list = append(list, remedies.ReplaceMetadataAddresses(staying, running...))
+		list = append(list, remedies.ReplaceMetadataAddresses(r.capture.Nodes, staying, running...))
 	}
 	return list
 }
@@ -161,15 +187,35 @@ func (r *removalChecker) removalAddressCheck() message.Message {
 }
 
 // demotionAddressCheck is like removalAddressCheck, for nodes that keep running without the
-// metadata-server role. It concerns each list that is unknown, or that has an address which no node
-// advertises, because that address may lead to such a node.
+// metadata-server role. It concerns each list that the input does not show in full.
 func (r *removalChecker) demotionAddressCheck() message.Message {
 	staying := r.stayingServers()
-	inDoubt := r.stayingNodes(func(_ cluster.NodeID, addresses sim.MetadataAddresses) bool { return !addresses.HasOnlyNodes })
+	inDoubt := r.nodesWithOutlook(health.StartUnchecked)
 	if len(staying) == 0 || len(inDoubt) == 0 || !slices.ContainsFunc(r.demoted, r.isBuiltInServer) {
 		return nil
 	}
 	return message.New("Check that metadata-client.addresses of {} leads to the metadata servers that stay ({}), "+
 		"and to no other node. If not, replace that list. A Service or a load balancer in it must reach only "+
 		"metadata servers too: a starting node exits if a node without that role responds.", inDoubt, staying)
+}
+
+// standbyCheck returns an instruction about the standbys that keep the metadata-server role while other
+// nodes drop it, or nil if there are none.
+//
+// A standby stores the nodes configuration when it leaves the metadata store, and at each start also asks
+// the voters of that time (raft/server/member.rs and uninitialized.rs). Measured with Restate 1.8.1: 8 of 16
+// starts failed once they had all dropped the role, and 0 of 15 after add-node and remove-node. No capture
+// shows when a standby left, so this is no blocker.
+func (r *removalChecker) standbyCheck() message.Message {
+	standbys := r.stayingNodes(func(id cluster.NodeID, _ sim.MetadataAddresses) bool {
+		return r.isBuiltInServer(id) && !r.capture.Nodes.Get(id).HasMemberState() && !slices.Contains(r.demoted, id)
+	})
+	servers := lists.Filter(r.demoted, r.isBuiltInServer)
+	if len(standbys) == 0 || len(servers) == 0 {
+		return nil
+	}
+	return message.Nodes(standbys...).Format("{nodes} {keeps|keep} the metadata-server role on standby. "+
+		"A starting standby also asks the voters that it remembers, and can exit if {} was among them. "+
+		"Either drop its role too, or renew its memory: run `restatectl metadata-server add-node {ids}`, "+
+		"and then `restatectl metadata-server remove-node {ids}`.", wording.JoinOr(servers))
 }

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/given"
@@ -17,6 +20,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // listsAddresses makes all nodes report the addresses of the nodes ids as their metadata addresses.
@@ -130,19 +134,16 @@ type addressOutcome struct {
 	replaced, checked, restarted string
 }
 
-var replacedPattern = regexp.MustCompile(`eplace metadata-client\.addresses of (.*) with the addresses of`)
-
 func addressOutcomeOf(report *RemovalReport) (outcome addressOutcome) {
 	outcome.answer, _ = report.Decide()
 	if report.RoleChange == nil {
 		return outcome
 	}
 	for _, step := range report.RoleChange.Steps {
-		if strings.Contains(step.Do.String(), "Apply the manifest") {
+		if step.Action == actions.RestartWithChange && outcome.answer == health.Yes {
 			outcome.restarted += wording.JoinAnd(step.Args.Nodes)
-		}
-		if match := replacedPattern.FindStringSubmatch(step.Do.String()); match != nil {
-			outcome.replaced += match[1]
+		} else if step.Action == actions.RestartWithChange || step.Action == actions.EditConfiguration {
+			outcome.replaced += wording.JoinAnd(step.Args.Nodes)
 		}
 		for _, check := range step.Preconditions {
 			if match := addressCheckPattern.FindStringSubmatch(check.Text.String()); match != nil && step.Action == actions.DropRoles {
@@ -161,6 +162,13 @@ func TestAddressBlocker_DroppedRole_Decisions(t *testing.T) {
 	yes := addressOutcome{answer: health.Yes}
 	replaces := func(nodes string) addressOutcome { return addressOutcome{answer: health.No, replaced: nodes} }
 	checks := func(nodes string) addressOutcome { return addressOutcome{answer: health.Yes, checked: nodes} }
+	doubts := func(nodes string) addressOutcome { return addressOutcome{answer: health.Undecided, replaced: nodes} }
+	listing := func(list string) given.Fact { return given.Setting(evidence.SettingMetadataAddresses, list) }
+	pods := given.Capture(func(c *evidence.Capture) {
+		for node := range c.Nodes.All() {
+			node.Address = text.Untrusted(fmt.Sprintf("http://pod-%d.%s:5122/", node.ID, wording.If(node.ID < 4, "meta-")+"pods"))
+		}
+	})
 	n3IsDown := given.All(given.Down(3), given.Capture(func(c *evidence.Capture) {
 		c.Live.Settings = slices.DeleteFunc(c.Live.Settings, func(s evidence.Setting) bool { return s.Node == 3 })
 	}))
@@ -181,8 +189,13 @@ func TestAddressBlocker_DroppedRole_Decisions(t *testing.T) {
 		{"the list of a voter is empty", given.All(good, ownList(t, 1)), yes},
 		{"another listed node runs without the role", given.All(listsAddresses(t, 1, 2, 3), clientN3), replaces(allNodes)},
 		{"another listed node lacks the role, but is down", given.All(listsAddresses(t, 1, 2, 3), clientN3, n3IsDown), checks("N3")},
-		{"a load balancer", listsAddresses(t, 9), checks(allNodes)},
-		{"a load balancer in one list", given.All(good, ownList(t, 2, 1, 9)), checks("N2")},
+		{"a load balancer", listsAddresses(t, 9), doubts(allNodes)},
+		{"a load balancer in one list", given.All(good, ownList(t, 2, 1, 9)), doubts("N2")},
+		{"a load balancer, and the node already lacks the role", given.All(listsAddresses(t, 9), given.LacksRole("metadata-server", 5)), yes},
+		{"the old address of a removed node", given.All(listsAddresses(t, 1, 2, 4), given.Removed(4)), doubts("N1, N2, N3 and N5")},
+		{"a Unix socket", listing(`["unix:/run/restate.sock"]`), checks(allNodes)},
+		{"the Service of the node", given.All(pods, listing(`["pods"]`)), replaces(allNodes)},
+		{"the Service of other servers", given.All(pods, listing(`["meta-pods"]`)), yes},
 		{"a load balancer beside the node", listsAddresses(t, 5, 9), replaces(allNodes)},
 		{"a list was withheld", given.Setting(evidence.SettingMetadataAddresses, ""), checks(allNodes)},
 		{"settings not captured", nil, checks(allNodes)},
@@ -209,7 +222,9 @@ func TestAddressBlocker_OtherRoles_Decisions(t *testing.T) {
 		want addressOutcome
 	}{
 		{"all list only servers", listsAddresses(t, 1, 5), addressOutcome{answer: health.Yes}},
-		{"all list N3", listsAddresses(t, 1, 3), addressOutcome{answer: health.No, replaced: allNodes}},
+		{"all list N3", listsAddresses(t, 1, 3), addressOutcome{answer: health.No, replaced: "N5"}},
+		{"only N2 lists N3", given.All(listsAddresses(t, 1, 5), ownList(t, 2, 1, 3)), addressOutcome{answer: health.Yes}},
+		{"a load balancer", listsAddresses(t, 9), addressOutcome{answer: health.Yes}},
 		{"a client lists only N5", listsAddresses(t, 5), addressOutcome{answer: health.Yes}},
 		{"settings not captured", nil, addressOutcome{answer: health.Yes}},
 	} {
@@ -228,13 +243,15 @@ func TestAddressBlocker_OtherRoles_Decisions(t *testing.T) {
 	}
 }
 
-// A compose file takes the metadata-server role from N5, and sets the lists of some nodes.
+// A compose file takes the metadata-server role from N5, and sets the lists of some nodes. The other
+// nodes have an env_file, which the input lacks.
 func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 	type ids = []cluster.NodeID
 	all := ids{1, 2, 3, 4, 5}
 	listOf := func(listed ...cluster.NodeID) string {
 		return given.Cluster(t, listsAddresses(t, listed...)).Live.SettingOf(1, evidence.SettingMetadataAddresses).Value
 	}
+	firstOf := func(id cluster.NodeID) string { return string(given.Cluster(t).Nodes.Get(id).Address) }
 	yes := func(checked, restarted string) addressOutcome {
 		return addressOutcome{answer: health.Yes, checked: checked, restarted: restarted}
 	}
@@ -250,11 +267,15 @@ func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 		{"it keeps good lists", ids{1, 2}, listOf(1, 2), all, yes("", "")},
 		{"it corrects all lists", ids{1, 5}, listOf(1, 2), all, yes("", others)},
 		{"it corrects some lists", ids{1, 5}, listOf(1, 2), ids{1, 2, 5}, replaces("N3 and N4")},
-		{"it sets no list", ids{1, 5}, "", nil, replaces(allNodes)},
+		{"it shows no list", ids{1, 5}, "", nil, replaces(allNodes)},
 		{"it adds the node to a list", ids{1, 2}, listOf(1, 5), ids{3}, replaces("N3")},
 		{"it empties the list of the node", ids{1, 2}, listOf(), ids{5}, replaces("N5")},
-		{"it sets a Service", ids{1, 5}, listOf(9), all, yes(allNodes, others)},
-		{"a variable replaces good lists", ids{1, 2}, "${ADDRESSES}", ids{2, 3}, yes("N2 and N3", "")},
+		{"it has no list for the node", ids{1, 2}, "", ids{5}, replaces("N5")},
+		{"it has no list for a server", ids{1, 2}, "", ids{1}, yes("N2, N3, N4 and N5", "")},
+		{"the older key has a server", ids{1, 5}, firstOf(1), all, yes("", others)},
+		{"the older key has the node", ids{1, 2}, firstOf(5), all, replaces(allNodes)},
+		{"it sets a load balancer", ids{1, 5}, listOf(9), all, addressOutcome{answer: health.Undecided, replaced: allNodes}},
+		{"a variable replaces good lists", ids{1, 2}, "${ADDRESSES}", ids{2, 3}, yes(allNodes, "")},
 		{"a variable replaces harmful lists", ids{1, 5}, "${ADDRESSES}", all, replaces(allNodes)},
 		{"a list is malformed", ids{1, 5}, strings.TrimSuffix(listOf(1, 2), "]"), all, addressOutcome{answer: health.Undecided}},
 	} {
@@ -263,13 +284,18 @@ func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 			compose := "services:\n"
 			for _, id := range all {
 				variables := fmt.Sprintf("RESTATE_NODE_NAME: %q", capture.Nodes.Get(id).Name)
-				if id == 5 {
-					variables += `, RESTATE_ROLES: '["admin","http-ingress","log-server","worker"]'`
-				}
-				if slices.Contains(row.setOn, id) {
+				variables += `, RESTATE_ROLES: '["admin","http-ingress","log-server","worker"` +
+					wording.If(id != 5, `,"metadata-server"`) + "]'"
+				envFile := ""
+				switch {
+				case !slices.Contains(row.setOn, id):
+					envFile = "env_file: /etc/restate.env, "
+				case strings.HasPrefix(row.value, "http"):
+					variables += ", RESTATE_METADATA_CLIENT__ADDRESS: '" + row.value + "'"
+				case row.value != "":
 					variables += ", RESTATE_METADATA_CLIENT__ADDRESSES: '" + row.value + "'"
 				}
-				compose += fmt.Sprintf("  %v: {image: restatedev/restate, environment: {%s}}\n", id, variables)
+				compose += fmt.Sprintf("  %v: {image: restatedev/restate, %senvironment: {%s}}\n", id, envFile, variables)
 			}
 			manifest, err := load.ReadFS("compose", fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}, "compose.yaml")
 			if err != nil {
@@ -288,6 +314,63 @@ func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 				if text := last.Command.String(); !strings.Contains(text, "removable MANIFEST") {
 					t.Errorf("the plan ends with %s, want a question about the manifest", text)
 				}
+			}
+		})
+	}
+}
+
+// N5 drops the metadata-server role.
+func TestStandbyCheck_Decisions(t *testing.T) {
+	standbyN4 := given.Metadata("standby", 4)
+	for _, row := range []struct {
+		name    string
+		fact    given.Fact
+		demoted []cluster.NodeID
+		want    bool
+	}{
+		{"N4 stays on standby", standbyN4, []cluster.NodeID{5}, true},
+		{"N4 is a member", nil, []cluster.NodeID{5}, false},
+		{"N4 drops the role too", standbyN4, []cluster.NodeID{4, 5}, false},
+		{"N4 lacks the role", given.All(standbyN4, given.LacksRole("metadata-server", 4)), []cluster.NodeID{5}, false},
+		{"N5 lacks the role already", given.All(standbyN4, given.LacksRole("metadata-server", 5)), []cluster.NodeID{5}, false},
+		{"external store", given.All(standbyN4, given.ExternalStore), []cluster.NodeID{5}, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			checker := newRemovalChecker(given.Cluster(t, drained(5), row.fact), invariant.IdleRules(), row.demoted, nil)
+			checker.demoted = row.demoted
+			if got := checker.standbyCheck(); (got != nil) != row.want {
+				t.Errorf("standbyCheck() = %q, want a check: %t", got, row.want)
+			}
+		})
+	}
+}
+
+// N5 drops the log-server and metadata-server roles.
+func TestCauseOfBlock_Decisions(t *testing.T) {
+	type ids = []cluster.NodeID
+	logs, metadata := cluster.RoleLogServer, cluster.RoleMetadataServer
+	activeLogServer := given.All(drained(5), given.Storage("read-write", 5))
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want blockCause
+	}{
+		{"both roles are in use", nil, blockCause{stillNeeded, ids{5}, []cluster.Role{logs, metadata}}},
+		{"one role is in use", activeLogServer, blockCause{stillNeeded, ids{5}, []cluster.Role{logs}}},
+		{"one is in use, and the other was dropped too early", given.LacksRole(metadata, 5),
+			blockCause{stillNeeded, ids{5}, []cluster.Role{logs}}},
+		{"one was dropped too early", given.All(activeLogServer, given.LacksRole(logs, 5)),
+			blockCause{droppedTooEarly, ids{5}, []cluster.Role{logs}}},
+		{"only a list is in the way", given.All(drained(5), listsAddresses(t, 1, 2), ownList(t, 2, 1, 5)),
+			blockCause{harmfulLists, ids{2}, nil}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			report, err := NewRoleReport("", given.Cluster(t, row.fact), invariant.IdleRules(), []cluster.Role{logs, metadata}, []string{"N5"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(row.want, report.causeOfBlock(), cmp.AllowUnexported(blockCause{}), cmpopts.EquateEmpty()); diff != "" {
+				t.Errorf("causeOfBlock() differs (-want +got):\n%s", diff)
 			}
 		})
 	}

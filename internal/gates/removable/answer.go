@@ -1,6 +1,8 @@
 package removable
 
 import (
+	"slices"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -30,8 +32,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	}
 	role := "" // precedes the nodes, if the question names the roles
 	if r.Manifest == nil && r.RoleChange != nil {
-		roles := r.RoleChange.Nodes[0].Roles
-		role = "the " + wording.JoinAnd(roles) + wording.Plural(len(roles), " role of ", " roles of ")
+		role = nameRoles(r.RoleChange.Nodes[0].Roles) + " of "
 	}
 	downtime := wording.If(len(restarts.withDowntime) > 0,
 		" The restart of "+wording.JoinOr(restarts.withDowntime)+" causes downtime, for lack of redundancy.")
@@ -53,13 +54,16 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case restarts.isRefused():
 		return health.No, r.describeRestart(&restarts)
 	case len(nodes[RemovalBlocked]) > 0:
-		return health.No, "the cluster still depends on " + role + r.nameServers(nodes[RemovalBlocked]...) + "."
+		return health.No, r.describeBlocked(r.causeOfBlock())
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
 		return health.No, "the cluster cannot do without all of " + r.nameServers(r.JointRemoval.Nodes...) + "."
 	case len(nodes[RemovalUndecided]) == len(r.Nodes) && r.RoleChange == nil && r.areAllRemoved():
 		return health.Undecided, wording.ListWithVerb(nodes[RemovalUndecided], "is", "are") +
 			" already removed, but the capture does not show whether anything still references " +
 			wording.Plural(len(r.Nodes), "it.", "them.")
+	case r.RoleChange != nil && len(r.RoleChange.unmatchedClients) > 0:
+		return health.Undecided, "the capture does not show where metadata-client.addresses of " +
+			r.nameServers(r.RoleChange.unmatchedClients...) + " leads."
 	case len(nodes[RemovalUndecided]) > 0 && !r.lacksOnlyLiveState:
 		undecided := wording.JoinOr(nodes[RemovalUndecided])
 		return health.Undecided, "the capture does not show whether the cluster depends on " + role + undecided + "."
@@ -81,6 +85,73 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	}
 	safe := nodes[RemovalSafe][:len(r.Nodes)] // without the nodes that only lose roles
 	return health.Yes, "nothing depends on " + r.nameServers(safe...) + "." + r.describeAbsent() + downtime
+}
+
+// A blockCause is the main reason why blockers forbid a change.
+type blockCause struct {
+	kind  blockCauseKind
+	nodes []cluster.NodeID
+	// roles is empty if whole nodes or lists are the cause.
+	roles []cluster.Role
+}
+
+type blockCauseKind int
+
+const (
+	stillNeeded     blockCauseKind = iota // the cluster depends on the nodes, or on roles that they have
+	droppedTooEarly                       // the cluster needs roles that the nodes no longer have
+	harmfulLists                          // only metadata-client.addresses of the nodes is in the way
+)
+
+// causeOfBlock returns the first kind of cause that applies. r must have a blocked node or role.
+func (r *RemovalReport) causeOfBlock() blockCause {
+	causes := []blockCause{{kind: stillNeeded}, {kind: droppedTooEarly}, {kind: harmfulLists}}
+	add := func(kind blockCauseKind, roles []cluster.Role, ids ...cluster.NodeID) {
+		cause := &causes[kind]
+		cause.nodes, cause.roles = lists.SortedUnion(cause.nodes, ids), lists.SortedUnion(cause.roles, roles)
+	}
+	for i := range r.Nodes {
+		if r.Nodes[i].Verdict == RemovalBlocked {
+			add(stillNeeded, nil, r.Nodes[i].Node)
+		}
+	}
+	var losses []RoleLoss
+	if r.RoleChange != nil {
+		losses = r.RoleChange.Nodes
+	}
+	for _, loss := range losses {
+		held, dropped := lists.Split(loss.needed, r.Status.Evidence().Capture.Nodes.Get(loss.Node).HasRole)
+		isList := func(b Blocker) bool { return b.Kind == BlockedByMetadataAddress }
+		switch list := slices.IndexFunc(loss.Blockers, isList); {
+		case loss.Verdict != RemovalBlocked:
+		case len(held) == 0 && len(dropped) > 0:
+			add(droppedTooEarly, dropped, loss.Node)
+		case len(held) == 0 && list >= 0:
+			add(harmfulLists, nil, loss.Blockers[list].Nodes...)
+		default:
+			add(stillNeeded, held, loss.Node)
+		}
+	}
+	return causes[slices.IndexFunc(causes, func(cause blockCause) bool { return len(cause.nodes) > 0 })]
+}
+
+// describeBlocked returns the reason for the answer no that has the given cause.
+func (r *RemovalReport) describeBlocked(cause blockCause) string {
+	nodes := r.nameServers(cause.nodes...)
+	switch {
+	case cause.kind == harmfulLists:
+		return nodes + " could fail to start, because of metadata-client.addresses."
+	case cause.kind == droppedTooEarly:
+		return nodes + " dropped " + nameRoles(cause.roles) + " too early."
+	case r.Manifest == nil && len(cause.roles) > 0:
+		return "the cluster still depends on " + nameRoles(cause.roles) + " of " + nodes + "."
+	}
+	return "the cluster still depends on " + nodes + "."
+}
+
+// nameRoles returns a phrase such as "the admin and worker roles".
+func nameRoles(roles []cluster.Role) string {
+	return "the " + wording.JoinAnd(roles) + wording.Plural(len(roles), " role", " roles")
 }
 
 // describeRestart returns the reason for an answer other than yes, if the restart that drops a role is

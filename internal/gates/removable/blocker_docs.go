@@ -90,7 +90,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 		remedy: "Start the node once without the metadata-server role.",
 	},
 	BlockedByMetadataAddress: {
-		meaning: "A node that stays could fail at its next start. Its `metadata-client.addresses` lists a node that " +
+		meaning: "A node that stays could fail at its next start. Its `metadata-client.addresses` leads to a node that " +
 			"would run without the metadata-server role. Or it would have no metadata server of its own, and lists " +
 			"none that stays and is running.",
 		remedy: "Replace that list with the addresses of the metadata servers that stay. " +

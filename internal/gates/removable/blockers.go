@@ -78,8 +78,9 @@ type removalChecker struct {
 	data       partitionData
 	addresses  map[cluster.NodeID]sim.MetadataAddresses
 	// listedInManifest are the nodes whose addresses come from a manifest, in ascending order.
-	// correctedByManifest are those of them whose captured list would make some starts fail.
-	listedInManifest, correctedByManifest []cluster.NodeID
+	// correctedByManifest are those of them whose starts could fail only with the captured list, and
+	// worsenedByManifest those whose outlook is worse with the new list.
+	listedInManifest, correctedByManifest, worsenedByManifest []cluster.NodeID
 	// removed lists the nodes that leave the cluster together, and demoted the nodes that stay but lose
 	// the metadata-server role. If both are empty, each node is evaluated as the only one to leave.
 	removed, demoted []cluster.NodeID

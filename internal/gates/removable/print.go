@@ -126,15 +126,19 @@ func addRoleChange(p *page.Page, change *RoleChange, capture *evidence.Capture) 
 	if change.AddressCheck != "" && !isCheckInSteps {
 		p.AddParagraph(change.AddressCheck)
 	}
-	for _, loss := range change.Nodes {
+	hasRole := func(loss RoleLoss) bool { return slices.ContainsFunc(loss.Roles, capture.Nodes.Get(loss.Node).HasRole) }
+	// Nodes share a section if it would be the same for each.
+	content := func(loss RoleLoss) string { return fmt.Sprint(loss.Roles, loss.Verdict, loss.Blockers, hasRole(loss)) }
+	for _, alike := range lists.GroupBy(change.Nodes, content) {
+		loss, ids := alike[0], nodesLosing(alike, cluster.Roles...)
 		verdict := removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict))
 		if loss.Verdict == RemovalSafe && change.restarts.Answer != "" {
 			verdict = page.Bold.Span("no blocker, apart from the restart")
 		}
-		hasRole := slices.ContainsFunc(loss.Roles, capture.Nodes.Get(loss.Node).HasRole)
-		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ", verdict,
-			wording.If(!hasRole, " (it does not have "+wording.Plural(len(loss.Roles), "that role", "those roles")+" now)"))
-		addBlockers(p, "Blockers:", loss.Blockers)
+		p.AddSection(wording.JoinAnd(ids)+" without "+wording.JoinAnd(loss.Roles), ": ", verdict,
+			wording.If(!hasRole(loss), " ("+wording.Plural(len(ids), "it does", "they do")+" not have "+
+				wording.Plural(len(loss.Roles), "that role", "those roles")+" now)"))
+		addBlockers(p, wording.Plural(len(ids), "Blockers:", "Blockers of each node:"), loss.Blockers)
 	}
 	addRemovalWarning(p, change.RemainingRisk)
 	p.AddStepsSection("Remediation", change.Steps)

@@ -34,6 +34,9 @@ type RoleChange struct {
 
 	// restarts is the decision on the restarts that drop the roles. It is zero if a role is still needed.
 	restarts restartDecision
+	// unmatchedClients are the nodes whose metadata-client.addresses may lead to a demoted node, because
+	// it has an address of no known node.
+	unmatchedClients []cluster.NodeID
 }
 
 // A RoleLoss is the verdict on restarting a node without some of its roles.
@@ -44,6 +47,9 @@ type RoleLoss struct {
 	Verdict RemovalVerdict `json:"verdict"`
 	// Blockers are those blockers of the node's removal that concern Roles.
 	Blockers []Blocker `json:"blockers"`
+
+	// needed are those of Roles that have a blocker. A list of addresses is no blocker of any role.
+	needed []cluster.Role
 }
 
 // blockersByRole lists the blockers that show that the cluster depends on a role of a node.
@@ -119,6 +125,7 @@ func evaluateChange(
 	if match != nil {
 		checker.applyManifest(match.servers)
 	}
+	unmatchedClients := checker.recordUnmatchedAddresses()
 	checker.evaluateRoleLosses(losses)
 	report := checker.evaluateRemovals(version, dropped)
 	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
@@ -135,6 +142,7 @@ func evaluateChange(
 	}
 	change := &RoleChange{
 		Nodes: losses, RemainingRisk: checker.riskAfterRoleLosses(losses), restarts: checker.decideRestarts(losses),
+		unmatchedClients: unmatchedClients,
 	}
 	report.RoleChange, change.AddressCheck = change, checker.demotionAddressCheck().String()
 	if match != nil {
@@ -201,15 +209,22 @@ func (r *removalChecker) evaluateRoleLosses(losses []RoleLoss) {
 			shortages[role] = r.roleShortages(role, lists.SortedUnion(r.removed, ids))
 		}
 	}
-	exiting := r.clientsOfNonServers()
+	exiting, stranded := r.nodesWithOutlook(health.StartCanFail), r.nodesWithOutlook(health.StartMustFail)
 	for i := range losses {
 		loss := &losses[i]
 		held := lists.Filter(loss.Roles, r.capture.Nodes.Get(loss.Node).HasRole)
-		blockers := blockerSummaries(lists.Filter(r.collectBlockers(loss.Node), loss.isBlockedBy))
-		if slices.Contains(r.demoted, loss.Node) {
-			addAddressBlocker(&blockers, exiting, r.strandedClients(loss.Node))
-		} else if len(held) > 0 && len(r.demoted) == 0 { // dropping any role takes a restart
-			addAddressBlocker(&blockers, exiting, nil)
+		blockers := blockerSummaries(lists.Filter(r.collectBlockers(loss.Node), func(b Blocker) bool {
+			return slices.ContainsFunc(loss.Roles, b.concerns)
+		}))
+		loss.needed = lists.Filter(loss.Roles, func(role cluster.Role) bool {
+			return slices.ContainsFunc(blockers, func(b Blocker) bool { return b.concerns(role) }) ||
+				slices.Contains(held, role) && len(shortages[role]) > 0
+		})
+		if slices.Contains(r.demoted, loss.Node) { // which matters to the next start of every node
+			addAddressBlocker(&blockers, exiting, stranded)
+		} else if len(held) > 0 { // dropping any role takes a restart, and so does a new list in a manifest
+			restarts := func(id cluster.NodeID) bool { return id == loss.Node || slices.Contains(r.worsenedByManifest, id) }
+			addAddressBlocker(&blockers, lists.Filter(exiting, restarts), lists.Filter(stranded, restarts))
 		}
 		for _, role := range held {
 			blockers = append(blockers, shortages[role]...)
@@ -258,9 +273,8 @@ func (r *removalChecker) riskAfterRoleLosses(losses []RoleLoss) *RemainingRisk {
 	return risk
 }
 
-// isBlockedBy reports whether a blocker of the node's removal concerns one of the lost roles.
-func (l *RoleLoss) isBlockedBy(blocker Blocker) bool {
-	return slices.ContainsFunc(l.Roles, func(role cluster.Role) bool {
-		return slices.Contains(blockersByRole[role], blocker.Kind)
-	})
+// concerns reports whether b, a blocker of a node's removal, shows that the cluster needs the given role
+// of that node.
+func (b Blocker) concerns(role cluster.Role) bool {
+	return slices.Contains(blockersByRole[role], b.Kind)
 }

@@ -47,8 +47,8 @@ func (r *removalChecker) planRoleLosses(change *RoleChange, isAllowed bool) []ac
 		repairs = planner.Goals(r.status)
 	}
 	goals := []remedies.Goal{{Actions: freeing}}
-	shared := slices.Concat(capacityActions(blockers), r.addressActions(blockers), r.metadataReplacements(r.demoted),
-		r.repositoryActions(all, goals), ending)
+	shared := slices.Concat(capacityActions(blockers), r.addressActions(blockers, change.unmatchedClients...),
+		r.metadataReplacements(r.demoted), r.repositoryActions(all, goals), ending)
 	return r.distributeSteps(nil, repairs, shared, goals)
 }
 
@@ -77,8 +77,10 @@ func (r *removalChecker) dropActions(losses []RoleLoss) (list actions.List) {
 			continue
 		}
 		drop := actions.DropRoles.For(args)
-		if check := r.demotionAddressCheck(); check != nil && slices.Contains(args.Roles, cluster.RoleMetadataServer) {
-			drop.Preconditions = append(drop.Preconditions, actions.Instruction{Text: check})
+		for _, check := range []message.Message{r.demotionAddressCheck(), r.standbyCheck()} {
+			if check != nil && slices.Contains(args.Roles, cluster.RoleMetadataServer) {
+				drop.Preconditions = append(drop.Preconditions, actions.Instruction{Text: check, IsLasting: true})
+			}
 		}
 		if served := lists.Filter(args.Roles, isStatelessRole); len(served) > 0 {
 			drop.Preconditions = append(drop.Preconditions, actions.Instruction{Text: message.New(

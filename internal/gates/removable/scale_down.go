@@ -99,8 +99,8 @@ func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (m
 		switch {
 		case err != nil:
 			return match, err
-		case isStarted && owner.HasInvalidValue(evidence.SettingMetadataAddresses, owner.Release()):
-			return match, fmt.Errorf("it gives %v an invalid %s", node.ID, evidence.SettingMetadataAddresses)
+		case isStarted && owner.HasInvalidValue(owner.MetadataAddressesKey(), owner.Release()):
+			return match, fmt.Errorf("it gives %v an invalid %s", node.ID, owner.MetadataAddressesKey())
 		case isStarted:
 			match.Started = append(match.Started, node.ID)
 			match.servers[node.ID] = owner

@@ -23,7 +23,7 @@ import (
 // Errors and stuck replicas become blockers. An error is only a warning if a rolling restart is
 // safe despite it (see isWeakness), and the target release does not make it worse. The rules' own
 // warnings are reported only if the target release introduces or aggravates them, if a trim is
-// unfinished, or if a node would not start again.
+// unfinished, or if a node could fail to start again.
 func (e *evaluator) checkRules(target cluster.Release) {
 	atTarget := e.checker.DiagnoseAndDecide(compat.JudgedAs(target), diagnosis.Criteria{})
 	before := severitiesByFingerprint(e.report.checked.Problems)
@@ -38,11 +38,22 @@ func (e *evaluator) checkRules(target cluster.Release) {
 				e.reportUnstartableNode(f)
 			}
 		}
+		// These findings share one repair, and often concern every node.
+		if risks := lists.Filter(problem.Findings(), func(f *lint.Finding) bool { return len(f.MayNotStart) > 0 }); risks != nil {
+			first := *risks[0]
+			first.Title += mentionMore(len(risks) - 1)
+			e.reportUnstartableNode(&first)
+		}
 	}
 	e.reportUndecidedRules(atTarget.RuleResults)
 }
 
-// reportUnstartableNode handles a rule's finding about nodes that would not start again after a
+// mentionMore returns the end of a title that stands for count more findings, or "" if count is 0.
+func mentionMore(count int) string {
+	return wording.If(count > 0, fmt.Sprintf(" (restate-lint check lists %d more)", count))
+}
+
+// reportUnstartableNode handles a rule's finding about nodes that could fail to start again after a
 // stop. It ensures that the plan includes the fix, instead of treating it as optional advice. If
 // the report does not contain the finding yet, it is added as a warning.
 func (e *evaluator) reportUnstartableNode(finding *lint.Finding) {
@@ -87,9 +98,7 @@ func (e *evaluator) reportProblem(problem *analyze.Problem, goals []remedies.Goa
 	}
 	item.downtime = describeDowntime(problem)
 	item.Actions = nil // the goals include them
-	if more := len(problem.Causes) - 1; more > 0 {
-		item.Title += fmt.Sprintf(" (restate-lint check lists %d more)", more)
-	}
+	item.Title += mentionMore(len(problem.Causes) - 1)
 	stopsReplica := slices.ContainsFunc(problem.Findings(), isStuckReplica)
 	replicasAwaitUpgrade := !e.request.To.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest))
 	mayEndWithOutage := e.upgradeEndsOutage && !isWorse

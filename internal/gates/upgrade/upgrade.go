@@ -111,7 +111,9 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release, restarts Restarts) {
 			e.recallFollowUps(next)
 		}
 	case e.upgradeEndsOutage:
-		e.schedule(remedies.Prepare, func(f *Finding) bool { return f.Class == Warning && len(f.Unstartable) > 0 })
+		e.schedule(remedies.Prepare, func(f *Finding) bool {
+			return f.Class == Warning && len(f.Unstartable)+len(f.MayNotStart) > 0
+		})
 		e.changes = planner.Goals(e.status)
 		for i := range e.changes {
 			e.changes[i].Stage = remedies.Change

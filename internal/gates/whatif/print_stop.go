@@ -53,7 +53,7 @@ func addWhatIf(p *page.Page, result *WhatIf) {
 // addStartBlockers lists the findings that would keep a selected node from starting again. If
 // nothing else prevents the stop, it also says what the operator may still do.
 func addStartBlockers(p *page.Page, result *WhatIf) {
-	for _, f := range result.StartBlockers[:min(len(result.StartBlockers), lint.MaxExamples)] {
+	for _, f := range result.Start.Blockers[:min(len(result.Start.Blockers), lint.MaxExamples)] {
 		p.AddLine("Fix before a restart: ", f.Title, " [", f.Rule, "]")
 	}
 	if result.Obstacle == health.CannotRestart && result.canSpareNodes() && !result.Before.NeedsLiveState() {
@@ -221,11 +221,8 @@ func addRestartCaveats(p *page.Page, result *WhatIf) {
 	if critical := result.After.CriticalNodes(); len(critical) > 0 {
 		p.AddLine("Meanwhile, keep ", nameServers(result.Before, critical...), " running.")
 	}
-	addresses := result.Before.Evidence().MetadataAddresses()
-	mayExit := func(id cluster.NodeID) bool { return slices.ContainsFunc(addresses[id].NonServers, result.After.IsUp) }
-	if ids := lists.Filter(result.AssumedDown, mayExit); len(ids) > 0 {
-		p.AddLine("Before a start, correct metadata-client.addresses of ", wording.JoinAnd(ids),
-			" as `check` says. Otherwise that start can fail.")
+	for _, f := range result.Start.Risks[:min(len(result.Start.Risks), lint.MaxExamples)] {
+		p.AddLine("Fix before the start, as `check` says: ", f.Title, " [", f.Rule, "]")
 	}
 	if result.Before.Partitions.Total == 0 {
 		p.AddLine("Not checked: whether other nodes can take over the partitions. The capture has no partition table.")

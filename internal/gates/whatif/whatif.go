@@ -30,9 +30,9 @@ type WhatIf struct {
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current diagnosis.Verdict `json:"-"`
 	health.Decision
-	// StartBlockers are the findings that would keep a selected node from starting again after a stop.
+	// Start has the findings that would or could keep a selected node from starting again after a stop.
 	// They are listed whatever the answer is.
-	StartBlockers []*lint.Finding `json:"-"`
+	Start diagnosis.Start `json:"-"`
 	// RestartBans are the reasons why the check command forbids restarts. They include the
 	// bans that concern only nodes which are not selected.
 	RestartBans health.RestartBans `json:"-"`
@@ -82,7 +82,7 @@ func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, s
 	whatIf.Steps = result.Steps
 	whatIf.LaterSteps = result.LaterSteps
 	whatIf.Decision = result.MayStop(new(sim.Budget), down...)
-	whatIf.StartBlockers = result.StartBlockers(down...)
+	whatIf.Start = result.JudgeStart(down...)
 	whatIf.RestartBans = result.RestartBans
 	if len(down) == 1 && whatIf.Answer != health.Yes {
 		whatIf.Ungated = result.UngatedRestartOf(down[0])

@@ -285,10 +285,16 @@
     'captures.0.plan.#(action=="restart-with-change")#.args.nodes': [[N1, N2, N3, N4]]
 - run: whatif --without N2 listed-node-lacks-the-metadata-role.tar.gz
   exit: [0]
-  says: ['correct metadata-client.addresses of N2']
+  says: ['Fix before the start.*N2 can exit at startup']
 - run: removable --role admin N2 listed-node-lacks-the-metadata-role.tar.gz
   exit: [1]
+  json:
+    role_change.steps.0.args.nodes: [N2]
   says: ['Replace metadata-client.addresses']
+  never: ['still depends']
+- run: upgrade --to 1.8.2 --uses no-delayed-calls listed-node-lacks-the-metadata-role.tar.gz
+  exit: [0]
+  says: ['metadata-address-single', '(?s)Replace metadata-client\.addresses.*with Restate 1\.8\.2, one at a time']
 
 # The list of N1 is empty, as on the first node of a grown cluster. Without the role, N1 panicked at
 # every start.
@@ -329,3 +335,20 @@
   json:
     'captures.0.findings.#(rule=="node-dead")#.fingerprint': [node-dead@node/N4]
     'captures.0.plan.0.action': start-nodes
+
+# N1 advertises 127.0.0.1, and each node lists it as localhost. Once N1 lacked the role, 3 of 10 starts failed.
+- run: removable --role metadata-server N1 nodes-listed-as-localhost.tar.gz
+  exit: [3]
+  json:
+    'role_change.steps.#.action': [restart-with-change, recheck-removable]
+  says: ['localhost:22110', 'restore stable names']
+- run: check nodes-listed-as-localhost.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="metadata-address-single")': null
+
+# N4 left the metadata store before N1 to N3, and keeps the role. After those had dropped it, 8 of 16 starts
+# of N4 failed, although it lists only N5.
+- run: removable --role metadata-server N1,N2,N3 former-voter-on-standby.tar.gz
+  exit: [0]
+  says: ['N4 keeps the metadata-server role on standby', 'add-node N4']

@@ -132,3 +132,45 @@
 - run: check emptied-pod-in-crash-loop/later.tar.gz
   exit: [1]
   says: [do not set N1 to provisioning]
+
+# Restate 1.8.1 from its Helm chart, whose values list the headless Service of restate-0 to restate-2.
+# Three other pods have the metadata store. After the first three dropped the role, 11 of 11 starts failed.
+- run: removable --role metadata-server restate-0,restate-1,restate-2 listed-service-of-former-voters.tar.gz
+  exit: [1]
+  json:
+    'role_change.nodes.0.blockers.#.kind': [metadata-address]
+    role_change.steps.0.args.nodes: [N1, N2, N3, N8, N9, N10]
+  says: ['Paste \["http://restate-meta-0\.restate-meta-cluster:5122/",\S+\] as', 'N1, N2 and N3 without metadata-server: blocked']
+  never: ['still depends', 'IP addresses']
+- run: check listed-service-of-former-voters.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="metadata-address-single")': null
+
+# That rollout has stopped at restate-0, which is still registered with the role, and exits at each start.
+- run: check last-pod-behind-listed-service-exits.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(action=="restart-with-change").args.nodes': [N1, N2, N3, N8, N9, N10]
+  says: ['(?s)Check that metadata-client\.addresses of N1 leads only to .*1\. Start']
+- run: removable --role metadata-server restate-0 last-pod-behind-listed-service-exits.tar.gz
+  exit: [1]
+  json:
+    'role_change.steps.#(action=="restart-with-change").args.nodes': [N1, N2, N3, N8, N9, N10]
+
+# restate-0 has a corrected list. The two other pods behind the Service run, and cannot start again.
+- run: whatif --without restate-1 listed-service-has-no-metadata-server.tar.gz
+  exit: [1]
+  json:
+    obstacle: cannot-restart
+- run: removable --role admin restate-1 listed-service-has-no-metadata-server.tar.gz
+  exit: [1]
+  json:
+    role_change.nodes.0.blockers.0.nodes: [N2]
+- run: whatif --without restate-0 listed-service-has-no-metadata-server.tar.gz
+  exit: [0]
+
+# Two ingress pods have names under the listed Service of three all-in-one pods. 18 of their 36 starts failed.
+- run: whatif --without restate-ingress-0 listed-service-has-ingress-pods.tar.gz
+  exit: [0]
+  says: ['N6 can exit at startup']
