@@ -115,7 +115,7 @@ func installChart(t testing.TB, how installation) *statefulSet {
 		s.settings = `worker.trim-delay-interval = "1s"` + "\n" + bucket.credentials()
 	}
 	t.Cleanup(s.uninstall)
-	s.createVolumes(s.replicas + 2)
+	s.createVolumes(s.replicas + 3)
 	s.deploy(s.release)
 
 	s.connect(peerPod)
@@ -147,7 +147,7 @@ func (s *statefulSet) uninstall() {
 		_, _ = s.run(s.recipes[saveLogs] + "\nmv $logs/* . && kubectl get statefulset,pods,pvc,events -o wide > objects.txt")
 		s.op.keepEvidenceIfFailed()
 	}
-	if _, err := s.run("kubectl delete statefulset restate && kubectl delete pods --all --now"); err != nil {
+	if _, err := s.run("kubectl delete statefulsets --all && kubectl delete pods --all --now"); err != nil {
 		s.t.Log(err)
 	}
 }
@@ -266,10 +266,10 @@ func (s *statefulSet) scale(replicas int) {
 	s.must(fmt.Sprint("kubectl scale statefulset restate --replicas ", replicas))
 }
 
-// awaitPods waits until exactly count pods exist.
+// awaitPods waits until exactly count pods exist, apart from those of metadataRelease.
 func (s *statefulSet) awaitPods(count int) {
 	s.op.Eventually(fmt.Sprintf("see %d pods", count), func() error {
-		if pods := s.get("pods").Get("items.#.metadata.name"); len(pods.Array()) != count {
+		if pods := s.get("pods -l app!=" + metadataRelease).Get("items.#.metadata.name"); len(pods.Array()) != count {
 			return fmt.Errorf("the pods are %s", pods)
 		}
 		return nil

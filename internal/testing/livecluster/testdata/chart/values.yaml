@@ -7,3 +7,5 @@ settings: ""
 env: {}
 # Whether the pods have the labels and the readiness probe that Restate's operator 2.8 gives them.
 likeOperator: false
+# The release whose headless Service the pods list as their metadata servers. The default is their own.
+joins: ""

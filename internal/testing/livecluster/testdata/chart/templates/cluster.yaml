@@ -1,11 +1,12 @@
-{{- $domain := printf "restate-cluster.%s.svc.cluster.local" .Release.Namespace }}
-{{- $labels := "{app: restate}" }}
+{{- $name := .Release.Name }}
+{{- $domain := printf "cluster.%s.svc.cluster.local" .Release.Namespace }}
+{{- $labels := printf "{app: %s}" $name }}
 {{- if .Values.likeOperator }}
 {{- $labels = printf "{app.kubernetes.io/name: restate, app.kubernetes.io/instance: %s}" .Release.Namespace }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: restate}
+metadata: {name: {{ $name }} }
 data:
   restate.toml: |
     auto-provision = false
@@ -13,20 +14,20 @@ data:
     log-format = "json"
     rocksdb-total-memory-size = "256MiB"
     shutdown-timeout = "5s"
-    metadata-client.addresses = ["http://{{ $domain }}:5122"]
+    metadata-client.addresses = ["http://{{ .Values.joins | default $name }}-{{ $domain }}:5122"]
     {{- .Values.settings | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: restate-cluster}
+metadata: {name: {{ $name }}-cluster}
 spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {{ $labels }}, ports: [{port: 5122}]}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: restate}
+metadata: {name: {{ $name }} }
 spec:
   replicas: {{ .Values.replicaCount }}
-  serviceName: restate-cluster
+  serviceName: {{ $name }}-cluster
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate} # no value changes it
   selector: {matchLabels: {{ $labels }} }
@@ -40,7 +41,7 @@ spec:
     metadata: {labels: {{ $labels }} }
     spec:
       securityContext: {runAsUser: 1000, fsGroup: 1000}
-      volumes: [{name: tmp, emptyDir: {}}, {name: config, configMap: {name: restate}}]
+      volumes: [{name: tmp, emptyDir: {}}, {name: config, configMap: {name: {{ $name }} }}]
       containers:
         - name: restate
           image: restate:{{ .Values.image.tag }}
@@ -57,7 +58,7 @@ spec:
           env:
             - {name: RESTATE_CONFIG, value: /config/restate.toml}
             - {name: RESTATE_NODE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: RESTATE_ADVERTISED_ADDRESS, value: "http://$(RESTATE_NODE_NAME).{{ $domain }}:5122"}
+            - {name: RESTATE_ADVERTISED_ADDRESS, value: "http://$(RESTATE_NODE_NAME).{{ $name }}-{{ $domain }}:5122"}
             {{- range $name, $value := .Values.env }}
             - {name: {{ $name }}, value: {{ quote $value }} }
             {{- end }}
