@@ -12,8 +12,8 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/base/wording"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
