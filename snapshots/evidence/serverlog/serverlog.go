@@ -252,7 +252,8 @@ type Message struct {
 	Count int32
 	Kind  Kind
 	// LacksWorkerRole is true if a RolesStarted message lists all roles, and worker is not among them.
-	LacksWorkerRole bool
+	// LacksMetadataRole is the same for metadata-server.
+	LacksWorkerRole, LacksMetadataRole bool
 	// IsFounding is true if a JoinedCluster message is from the first start in a new cluster.
 	// Provisioning writes version 1 of the nodes configuration, and every start raises that version,
 	// so only the first start logs version 2.
