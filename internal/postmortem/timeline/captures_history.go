@@ -80,6 +80,7 @@ type history struct {
 // captureFacts holds the facts from the captures that a Timeline needs in addition to its exported
 // fields.
 type captureFacts struct {
+	newestPath string // the result of Series.PathOf for CaptureSummary.Newest
 	// served lists, in order, the times of the captures that observed the cluster serving requests.
 	// intact is the subset that also shows no risk to data.
 	served, intact []Window

@@ -30,6 +30,9 @@ type Series struct {
 	// Reconfigure applies the configured severities and suppressions for the named capture to f, a
 	// finding that only the comparison of two captures shows. It may be nil.
 	Reconfigure func(name string, f *lint.Finding)
+	// PathOf returns the argument with which a command reads the named capture, or "" if there is
+	// none. It may be nil.
+	PathOf func(name string) string
 }
 
 // Checked is the result of running the rules on one capture, or the error that prevented that.

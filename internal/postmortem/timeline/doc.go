@@ -37,6 +37,7 @@
 //     a time in which a node certainly did not work. (This is unrelated to an absent member of a
 //     nodeset, which is missing from the nodes configuration.) A stoppage is a time in which no
 //     node worked, or most were down and writes failed.
+//   - A doubt is a time in which the state of a partition is unknown while the cluster is disturbed.
 //   - A campaign is the attempt of a node to become the leader of a partition. Each campaign gets a
 //     higher number than the last, its leader epoch.
 //
@@ -63,8 +64,9 @@
 //
 // Stage 4, outages_*: analyzePartitions (outages_of_partition.go) infers the outages of each
 // [Partition] from the logs. They follow from stoppages, and from the messages of leaders, as in a
-// failover or a slow election. outage.go groups the outages that began together. readHistory has
-// already found the outages and risks that the captures show (outages_from_captures.go).
+// failover or a slow election. outages_doubts.go decides which of their times are exact, and
+// outage.go groups the outages that began together. readHistory has already found the outages and
+// risks that the captures show (outages_from_captures.go).
 //
 // Stage 5, incidents_*: narrowAndListIncidents (incident.go) lists the incidents of both sources.
 // It narrows the times of the captured outages to those of the logged ones, joins and explains

@@ -81,24 +81,25 @@ func (e *Event) span() Interval { return Interval{From: e.Time, To: e.LastTime} 
 
 // Values of Event.Kind. Partitions can recover after the first two.
 const (
-	kindStarted           = "started"
-	kindLogWritable       = "log-writable"
-	kindNoQuorum          = "no-quorum"
-	kindAddressChanged    = "address-changed"
-	kindJoined            = "joined"
-	kindLeftMetadataStore = "left-metadata-store"
-	kindRemoved           = "removed"
-	kindNoSpareLogServer  = "no-spare-log-server"
-	kindSnapshotFailed    = "snapshot-failed"
-	kindStartFailed       = "start-failed"
-	kindBrokenLink        = "broken-link"
-	kindServiceDown       = "service-down"
-	kindLogReconfigured   = "log-reconfigured"
-	kindManualSnapshot    = "manual-snapshot"
-	kindLogTrimmed        = "log-trimmed"
-	kindMigration         = "migration"
-	kindDiskLost          = "disk-lost"
-	kindWritesRejected    = "writes-rejected"
+	kindStarted              = "started"
+	kindLogWritable          = "log-writable"
+	kindNoQuorum             = "no-quorum"
+	kindAddressChanged       = "address-changed"
+	kindJoined               = "joined"
+	kindLeftMetadataStore    = "left-metadata-store"
+	kindRemoved              = "removed"
+	kindNoSpareLogServer     = "no-spare-log-server"
+	kindSnapshotFailed       = "snapshot-failed"
+	kindRepositoryUnreadable = "repository-unreadable"
+	kindStartFailed          = "start-failed"
+	kindBrokenLink           = "broken-link"
+	kindServiceDown          = "service-down"
+	kindLogReconfigured      = "log-reconfigured"
+	kindManualSnapshot       = "manual-snapshot"
+	kindLogTrimmed           = "log-trimmed"
+	kindMigration            = "migration"
+	kindDiskLost             = "disk-lost"
+	kindWritesRejected       = "writes-rejected"
 )
 
 // Values of Event.Kind that only captures yield.
@@ -142,6 +143,11 @@ func (e *Event) isNewErrorState() bool { return e.Kind == kindErrorBegan || e.Ki
 func (e *Event) isDiscontinuity() bool {
 	return e.Kind == kindOlderMetadata || e.Kind == kindOtherCluster
 }
+
+// harmlessKinds are the event kinds that do not stop a partition, even if an outage begins with
+// them.
+var harmlessKinds = []string{kindManualSnapshot, kindSnapshotFailed, kindRepositoryUnreadable, kindLogWritable,
+	kindServiceDown}
 
 // routineKinds are the event kinds that occur in normal operation.
 var routineKinds = []string{kindManualSnapshot, kindLogReconfigured, kindNoSpareLogServer, kindLogWritable,

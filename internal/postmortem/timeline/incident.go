@@ -36,10 +36,13 @@ type Incident struct {
 	// symptom, if it is not empty, replaces Title in the headline. why states the cause in complete
 	// sentences, and follows the symptom. details are the sentences below the headline.
 	symptom, why, details string
-	firstTitle            string           // Title without Period.laterTitle, if the incident has that second stage
-	resolution            string           // ErrorPeriod.Resolution, if the incident is a single error
-	logged                *loggedOutage    // what the server logs show of an outage, or nil
-	down                  []cluster.NodeID // the nodes that were down when an outage was last seen
+	briefWhy              string // see Summary
+	// subject names the partitions of an outage, and trigger the failure of nodes that began it.
+	subject, trigger string
+	firstTitle       string           // Title without Period.laterTitle, if the incident has that second stage
+	resolution       string           // ErrorPeriod.Resolution, if the incident is a single error
+	logged           *loggedOutage    // what the server logs show of an outage, or nil
+	down             []cluster.NodeID // the nodes that were down when an outage was last seen
 	// causes are the errors of the captures that explain an outage, apart from dead nodes.
 	causes []*ErrorPeriod
 	// remaining are the partitions that were unavailable in the last capture that shows an outage.
@@ -55,6 +58,8 @@ type Incident struct {
 	// hasLastingCause is true for an outage that a restart cannot end: it is evident from the metadata
 	// alone, or replicas are ahead of their logs.
 	hasLastingCause bool
+	// isLostDisk is true for a result of findLostDisks.
+	isLostDisk bool
 	// precedesSelection is true if the incident was last seen before the selected time.
 	precedesSelection bool
 	// discontinuity is the restore or the replacement with which the incident began, or nil.
@@ -249,6 +254,9 @@ func discontinuityIncidents(discontinuities []*discontinuity) (incidents []*Inci
 // isBrief reports whether the incident is an outage that, as far as the input shows, was shorter
 // than minNotableOutage, like an ordinary failover.
 func (i *Incident) isBrief() bool {
+	if i.mayBePart() && len(i.errors) == 0 {
+		return i.HasEnded() && i.Certain().length() < minNotableOutage
+	}
 	if i.isDatedByLogs() && len(i.errors) == 0 {
 		return i.HasEnded() && max(i.Certain().length(), i.possible().length()) < minNotableOutage
 	}

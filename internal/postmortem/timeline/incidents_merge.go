@@ -179,19 +179,28 @@ func (t *Timeline) redateErrorEvents() {
 
 // markUnobservedTimes adds to Partition.Unknown the times in which the server logs show no outage,
 // but there may have been one. These are the time before a logged outage whose start is uncertain,
-// and any outage of the partition that only the captures show.
+// and any outage of the partition that only the captures show. It sets AtLeast in an outage that
+// follows a doubt.
 func (t *Timeline) markUnobservedTimes(incidents []*Incident) {
-	unobserved := t.capturedOnlyOutages(incidents)
+	unobserved, doubts := t.capturedOnlyOutages(incidents), make(map[cluster.PartitionID][]Interval)
 	for _, i := range incidents {
 		if i.logged != nil && i.Began.length() >= minOutage {
 			for _, id := range partitionIDs(i.logged.parts) {
 				unobserved[id] = append(unobserved[id], Interval{From: i.Began.Earliest, To: i.logged.From})
+			}
+			for _, doubt := range i.logged.doubts {
+				doubts[doubt.id] = append(doubts[doubt.id], Interval{From: i.logged.From, To: doubt.To})
 			}
 		}
 	}
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		p.Unknown = sortAndMerge(append(p.Unknown, unobserved[p.ID]...))
+		for _, doubt := range doubts[p.ID] {
+			if outage := firstOverlap(p.Outages, doubt); outage != nil {
+				outage.AtLeast = true
+			}
+		}
 	}
 }
 

@@ -141,6 +141,8 @@ func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 		return true
 	case i.HasEnded() && i.Ended.interval().end() < next.seen.Earliest:
 		return false
+	case isDated && (i.isSeenInDoubtOf(next) || next.isSeenInDoubtOf(i)):
+		return true
 	case next.logged != nil && !next.Began.IsExact() && len(next.Nodes) == 0: // it has no cause of its own
 		return next.seen.Earliest <= i.seen.Latest+episodeGap
 	case isDated && next.isRecoveryFrom(i):
@@ -153,6 +155,16 @@ func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 		return intersects(stillDown, next.Nodes) && (isSameFault || isRemainder || !hasRestarted(anyNode))
 	}
 	return isSameFault || !hasRestarted(anyNode)
+}
+
+// isSeenInDoubtOf reports whether only captures show the outage i, at a time when the logged outage
+// other may already have begun or may still have lasted, and whether the two may share a partition.
+func (i *Incident) isSeenInDoubtOf(other *Incident) bool {
+	bounds := other.possible()
+	isBefore := bounds.Earliest != 0 && bounds.Earliest <= i.LastSeen && i.LastSeen <= other.seen.Earliest
+	isAfter := other.seen.Latest <= i.seen.Earliest && i.seen.Earliest <= bounds.Latest
+	mayShare := len(i.Partitions) == 0 || intersects(i.Partitions, other.Partitions)
+	return i.logged == nil && other.logged != nil && mayShare && (isBefore || isAfter)
 }
 
 // isRecoveryFrom reports whether the captured outage i is only the aftermath of the outage earlier,
@@ -178,12 +190,15 @@ func (i *Incident) join(next *Incident) {
 	if next.logged != nil && i.Began.contains(next.Began.Latest) {
 		i.Began.Latest = max(i.Began.Earliest, min(i.Began.Latest, next.Began.Latest))
 	}
+	if next.logged != nil && next.Began.Earliest != 0 { // an export may fail to show a doubt of the logs
+		i.Began.Earliest = min(i.Began.Earliest, next.Began.Earliest)
+	}
 	i.run = max(i.run, next.run)
 	i.lastCapture = max(i.lastCapture, next.lastCapture)
 	if next.Ended.interval().end() >= i.Ended.interval().end() {
 		i.Ending, i.Ended = next.Ending, Window{max(i.Ended.Earliest, next.Ended.Earliest), next.Ended.Latest}
 	}
-	if !i.HasEnded() {
+	if i.Ended.Earliest = max(i.Ended.Earliest, next.LastSeen); !i.HasEnded() {
 		i.Ended = Window{}
 	}
 	i.down, i.remaining, i.hasLastingCause = next.down, next.remaining, next.hasLastingCause
@@ -221,18 +236,23 @@ func (i *Incident) namedCauses() []*ErrorPeriod { return i.causes[:min(len(i.cau
 func (t *Timeline) nameOutage(i *Incident, suspects []Event) {
 	subject, count := t.describeSubject(i.Partitions, i)
 	causes := lists.Map(i.namedCauses(), func(p *ErrorPeriod) string { return p.Title })
-	i.symptom = i.Title
+	i.symptom, i.subject = i.Title, subject
 	if i.logged != nil {
-		causes = slices.Insert(causes, 0, t.describeCause(i.logged, suspects),
-			t.describeDoubts(i), t.describeSpread(i.logged))
-		if names := lists.SortedUnion(nodeFailures(i.logged.awaited).names()); len(names) > 0 {
+		i.trigger = t.describeCause(i.logged, suspects)
+		i.briefWhy = wording.JoinNonEmpty(". ", i.trigger, t.describeDoubts(i), cmp.Or(causes...)) + "."
+		causes = slices.Insert(causes, 0, i.trigger, t.describeDoubts(i), t.describeSpread(i.logged))
+		names := lists.SortedUnion(nodeFailures(i.logged.awaited).names())
+		if len(names) > 0 && i.Ended.Earliest == i.logged.To {
 			causes = append(causes, "The outage ended after "+wording.JoinAnd(names)+" returned")
 			i.Nodes = lists.SortedUnion(i.Nodes, lists.Map(i.logged.awaited, func(d Downtime) cluster.NodeID { return d.node }))
 		}
 		i.symptom = subject + wording.Plural(count, " was", " were") + " unavailable"
+		if count > 1 && i.SeenAt == nil && i.logged.To != 0 && i.ProvenLength() > i.logged.length()+briefDowntime {
+			i.symptom += " for some or all of that time" // the captures may show the rest for fewer partitions
+		}
 	} else if len(i.Nodes) > 0 {
-		labels := t.capturedLabels(i, i.Nodes)
-		causes = append(causes, wording.ListWithVerb(labels, "was", "were")+" down or unreachable")
+		i.trigger = wording.ListWithVerb(t.capturedLabels(i, i.Nodes), "was", "were") + " down or unreachable"
+		causes = append(causes, i.trigger)
 	}
 	if i.logged == nil && len(i.Partitions) > i.firstExtent {
 		i.symptom = subject + wording.Plural(count, " was", " were") + " unavailable (first seen as: " + i.Title + ")"

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/snapshots/base/lists"
@@ -47,48 +48,62 @@ func (t *Timeline) describeSpread(o *loggedOutage) string {
 		t.describeFailureAt(from)
 }
 
-// describeFailureAt formats the given time, followed by the nodes that failed then, if any. It omits
-// a failure that may have begun earlier, such as a crash that only the next start reveals.
+// describeFailureAt formats the given time, followed by the nodes that failed then, if any.
 func (t *Timeline) describeFailureAt(at Time) string {
-	near := lists.Filter(startingNear(t.logged.downtimes, at), func(d Downtime) bool { return !d.AtLeast })
-	if len(near) > 0 {
-		return t.FormatTime(at) + ", when " + t.describeNodeFailures(near, at)
-	}
-	return t.FormatTime(at)
+	return wording.JoinNonEmpty(", when ", t.FormatTime(at), t.describeFailuresAt(at))
 }
 
-// doubtsBefore returns, sorted by their start, the intervals that directly precede the outage o, in
-// which the state of one of its partitions had been unknown since a node failed. The outage may have
-// begun with that failure, and what looks like its cause may be the operator's reaction to it.
-//
-// The result is empty for an outage shorter than briefDowntime: a quick restart that ends in a working
-// cluster did not answer a lasting fault.
-func (t *Timeline) doubtsBefore(o *loggedOutage) (doubts outage) {
-	if o.length() < briefDowntime {
-		return nil
+// describeFailuresAt returns a clause on the nodes that failed at the given time, or "". It omits a
+// failure that may have begun earlier, such as a crash that only the next start reveals.
+func (t *Timeline) describeFailuresAt(at Time) string {
+	near := lists.Filter(startingNear(t.logged.downtimes, at), func(d Downtime) bool { return !d.AtLeast })
+	if len(near) == 0 {
+		return ""
 	}
-	ids := partitionIDs(o.parts)
-	for _, p := range t.Partitions {
-		unknown := firstOverlap(p.Unknown, Interval{From: o.From, To: o.From})
-		isEarlier := unknown != nil && unknown.From < o.From-minNotableOutage
-		if isEarlier && lists.HasSorted(ids, p.ID) && len(startingNear(t.logged.downtimes, unknown.From)) > 0 {
-			doubts = append(doubts, unavailability{*unknown, p.ID})
-		}
-	}
-	slices.SortStableFunc(doubts, compareStartTimes)
-	return doubts
+	return t.describeNodeFailures(near, at)
 }
 
 // describeDoubts returns a sentence, without a final period, on the failure with which the logged
 // outage i may have begun (see doubtsBefore). It returns "" if there is none, or if a capture shows
 // that the cluster served after it.
 func (t *Timeline) describeDoubts(i *Incident) string {
-	doubts := t.doubtsBefore(i.logged)
+	doubts := i.logged.doubts
 	if len(doubts) == 0 || i.Began.Earliest > doubts[0].From {
 		return ""
 	}
 	return wording.Capitalize(t.describeGroup(doubts)) + " may already have been unavailable from " +
 		t.describeFailureAt(doubts[0].From)
+}
+
+// describeWorstDoubt returns sentences on the result of findWorstDoubt, or "" if that is empty.
+// They begin in lower case. They name the failure with which the doubt began and a lost metadata
+// quorum, unless these belong to the worst outage.
+func (t *Timeline) describeWorstDoubt() string {
+	var told []Interval
+	i := lists.FindFirst(t.Incidents, func(i *Incident) bool { return i.Impact == ImpactOutage })
+	if i != nil && !i.isBrief() {
+		from := cmp.Or(i.Began.Earliest, i.Began.Latest)
+		if i.logged != nil && len(i.logged.doubts) > 0 {
+			from = min(from, i.logged.doubts[0].From)
+		}
+		told = []Interval{{From: from - timeTolerance, To: max(i.LastSeen, i.Ended.Latest)}}
+	}
+	doubts := t.findWorstDoubt(told)
+	if len(doubts) == 0 {
+		return ""
+	}
+	span := doubts[0].Interval
+	failure := wording.If(firstOverlap(told, exactly(span.From).interval()) == nil, t.describeFailuresAt(span.From))
+	sentences := "these server logs do not show whether " + t.describeGroup(doubts) +
+		wording.Plural(len(partitionIDs(doubts)), " was", " were") + " available from " +
+		t.FormatWindow(Window{span.From, span.To}) + wording.If(failure != "", ", after "+failure) + "."
+	for _, lost := range longerThanBrief(span.within(t.MetadataQuorumLosses)) {
+		if firstOverlap(told, lost) == nil {
+			return sentences + " The metadata store had no quorum from " +
+				t.FormatWindow(Window{lost.From, lost.To}) + "."
+		}
+	}
+	return sentences
 }
 
 // describeVotersDown returns a phrase such as " while n1 was down", or "". It names the metadata

@@ -94,30 +94,65 @@ func TestIncident_BeginsWithTheDoubtBeforeIt(t *testing.T) {
 	const restart = "n1 shut down on request."
 	for _, row := range []struct {
 		name    string
-		unknown Window // of partition 0
+		doubt   Window // of partition 0
 		parts   outage
 		served  []Window
 		want    Window
 		wantWhy string
 	}{
-		{"unknown since the crash", inSeconds(60, 130), unavailable(100, 130, 0, 1), nil, inSeconds(60, 100),
+		{"in doubt since the crash", inSeconds(60, 130), unavailable(100, 130, 0, 1), nil, inSeconds(60, 100),
 			restart + " Partition 0 may already have been unavailable from 00:01:00, when n4 crashed."},
 		{"the partition served in between", inSeconds(60, 90), unavailable(100, 130, 0, 1), nil, inSeconds(100, 100), restart},
 		{"a capture saw it serve", inSeconds(60, 130), unavailable(100, 130, 0, 1), []Window{inSeconds(80, 85)},
 			inSeconds(80, 100), restart},
-		{"unknown without a failure", inSeconds(30, 130), unavailable(100, 130, 0, 1), nil, inSeconds(100, 100), restart},
-		{"unknown since the restart", inSeconds(99, 130), unavailable(100, 130, 0, 1), nil, inSeconds(100, 100), restart},
+		{"in doubt since the restart", inSeconds(99, 130), unavailable(100, 130, 0, 1), nil, inSeconds(100, 100), restart},
 		{"another partition fails", inSeconds(60, 130), unavailable(100, 130, 1), nil, inSeconds(100, 100), restart},
 		{"the restart is quick", inSeconds(60, 130), unavailable(100, 108, 0, 1), nil, inSeconds(100, 100), restart},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			tl := stagedTimeline(row.parts, downBy(Crashed, 4, 60, 0), downBy(Stopped, 1, 100, 105))
-			tl.Partitions[0].Unknown, tl.captured.served = []Interval{row.unknown.interval()}, row.served
+			tl.Partitions[0].doubts, tl.captured.served = []Interval{row.doubt.interval()}, row.served
 			if got := summarizeStages(tl).Why; got != row.wantWhy {
 				t.Errorf("Why = %q, want %q", got, row.wantWhy)
 			}
 			if got := tl.Incidents[0].Began; got != row.want {
 				t.Errorf("Began = %v, want %v", got, row.want)
+			}
+			tl.markUnobservedTimes(tl.Incidents)
+			if got := unavailabilitiesOf(tl.Partitions)[0].AtLeast; got == row.want.IsExact() {
+				t.Errorf("AtLeast = %t, want %t", got, !got)
+			}
+		})
+	}
+}
+
+// n4 crashes at 60 s. Partition 0 is in doubt from then on, and fails over from 100 to 103 s.
+func TestIncident_FailoverInADoubt_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name         string
+		withoutLog   cluster.NodeID
+		stop         Time // of n1
+		wantEarliest Time
+		wantLead     string
+	}{
+		{"all logs", 0, 100, 100, "At least partition 0 was unavailable"},
+		{"all logs, and no node stops then", 0, 300, 100, "At least partition 0 was unavailable"},
+		{"the log of a bystander is missing", 2, 100, 100, ""},
+		{"the log of the stopped node is missing", 1, 100, 60, ""},
+		{"a log is missing, and no node stops then", 2, 300, 60, ""},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			tl := stagedTimeline(unavailable(100, 103, 0), downBy(Crashed, 4, 60, 0), downBy(Stopped, 1, row.stop, row.stop+5))
+			tl.Partitions[0].doubts = []Interval{inSeconds(60, 103).interval()}
+			tl.Partitions[1].Unknown = tl.Partitions[0].doubts
+			if row.withoutLog != 0 {
+				tl.Nodes[row.withoutLog-1].HasLog, tl.logged.unlogged = false, []Interval{{}}
+			}
+			if got := summarizeStages(tl).Verdict; got != row.wantLead {
+				t.Errorf("Verdict = %q, want %q", got, row.wantLead)
+			}
+			if got := tl.Incidents[0].Began.Earliest / second; got != row.wantEarliest {
+				t.Errorf("the outage began at %d s or later, want %d s", got, row.wantEarliest)
 			}
 		})
 	}

@@ -77,6 +77,17 @@ func (i Interval) without(intervals []Interval) (parts []Interval) {
 	return parts
 }
 
+// within returns the parts of i that the sorted, disjoint intervals cover.
+func (i Interval) within(intervals []Interval) (parts []Interval) {
+	first, end := max(0, countBefore(intervals, i.From)-1), countBefore(intervals, max(i.From, i.end()))
+	for _, other := range intervals[first:end] {
+		if from, to := max(i.From, other.From), min(i.end(), other.end()); from < to {
+			parts = append(parts, Interval{From: from, To: zeroIfEndless(to)})
+		}
+	}
+	return parts
+}
+
 // zeroIfEndless is the inverse of Interval.end: it turns endOfTime into the 0 of an ongoing period.
 func zeroIfEndless(end Time) Time { return end % endOfTime }
 

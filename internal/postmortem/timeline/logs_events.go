@@ -144,12 +144,13 @@ func (cv *clusterView) downtimeEvents(node *nodeHistory, downtime Downtime) (lis
 
 // returnEvents returns the events for the start of n that ended the given downtime, or may have
 // ended it. A start within briefDowntime normally gets none, because the event for the beginning of
-// the downtime mentions it.
+// the downtime mentions it. That event does not if starts have failed in between.
 func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	if at := downtime.runningBy; at != 0 {
 		list = append(list, n.newEvent(at, kindStarted, "was running again, but no server log shows its start"))
 	}
-	isOwnEvent := downtime.To-downtime.From > briefDowntime || n.changesHolderIn(downtime.Interval)
+	isOwnEvent := downtime.To-downtime.From > briefDowntime || downtime.To != 0 && downtime.FailedStarts > 0 ||
+		n.changesHolderIn(downtime.Interval)
 	if isOwnEvent && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
 		change := n.releaseChangeSuffix(downtime.To)
 		started := n.newEvent(downtime.To, kindStarted, "started%s", change)
@@ -228,7 +229,7 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 		kindSnapshotFailed, "snapshot of partition", "requested manually, but failed", "",
 	},
 	serverlog.SnapshotFailed:        {kindSnapshotFailed, "snapshot of partition", "failed", ""},
-	serverlog.RepositoryUnreadable:  {"repository-unreadable", "", "cannot read the snapshot repository", ""},
+	serverlog.RepositoryUnreadable:  {kindRepositoryUnreadable, "", "cannot read the snapshot repository", ""},
 	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "cannot get a new segment", ""},
 	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "fails to start", "fail to start"},
 	serverlog.NoSpareLogServer: {

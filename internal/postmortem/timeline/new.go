@@ -24,6 +24,9 @@ func newTimeline(logs []*serverlog.Log, series Series, others succession) *Timel
 	serverlog.AssignOnlyNode(logs, series.onlyNode())
 	index := indexLogs(logs)
 	history := readHistory(series, others.replacements, index)
+	if series.PathOf != nil && history.summary.Checked > 0 {
+		history.captured.newestPath = series.PathOf(history.summary.Newest)
+	}
 
 	// Infer the downtimes from the messages of each node and its peers. The certain ones become
 	// absences.
@@ -35,8 +38,8 @@ func newTimeline(logs []*serverlog.Log, series Series, others succession) *Timel
 	// Infer the outages from the stoppages, in which too few nodes worked, and from the messages of
 	// the leaders.
 	stoppages := view.findStoppages(history.captured.partitions)
-	quorumDoubts := view.findQuorumDoubts()
-	partitions, migrations := view.analyzePartitions(stoppages, quorumDoubts, history.captured.served)
+	quorumDoubts, failingWrites := view.findQuorumDoubts(), view.findFailingWrites()
+	partitions, migrations := view.analyzePartitions(stoppages, quorumDoubts, failingWrites, history.captured.served)
 
 	t := &Timeline{
 		Cluster:              index.cluster,
@@ -60,6 +63,8 @@ func newTimeline(logs []*serverlog.Log, series Series, others succession) *Timel
 			totalPartitions:       len(partitions),
 			downtimes:             nodes.downtimes,
 			stoppages:             stoppages,
+			logGaps:               nodes.logGaps,
+			failingWrites:         failingWrites,
 			voterChanges:          index.byKind[serverlog.MetadataMembersChanged],
 			registeredAt:          index.registeredAt,
 			periodicDroppedBefore: index.periodicDroppedBefore,
@@ -107,7 +112,9 @@ func NewPerCluster(logs []*serverlog.Log, series Series) (timelines []*Timeline)
 	clusters := groupByCluster(serverlog.SplitByCluster(logs), series.Samples)
 	relateClusters(clusters)
 	for _, inputs := range clusters {
-		t := newTimeline(inputs.logs, Series{inputs.samples, series.Check, series.Reconfigure}, inputs.succession)
+		own := series
+		own.Samples = inputs.samples
+		t := newTimeline(inputs.logs, own, inputs.succession)
 		t.Cluster = cmp.Or(t.Cluster, inputs.Name)
 		if len(logs) > 0 || len(series.Samples) > 1 || len(t.MetadataChanges) > len(t.Gaps) {
 			timelines = append(timelines, t)

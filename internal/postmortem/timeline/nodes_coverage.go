@@ -258,7 +258,7 @@ func (ns *nodeStates) requireInAllLogs(reported message) {
 	from := reported.Time - timeTolerance
 	until := reported.Time + 2*timeTolerance
 	for _, n := range ns.sortedNodes {
-		runs := n.HasLog && n.ID != reported.Peer.ID && !n.isDown(until, briefDowntime) &&
+		runs := n.HasLog && n.ID != reported.Peer.ID && !n.isDown(until, briefDowntime) && !n.isWaitingAt(from) &&
 			reported.Time+timeTolerance < ns.logs.to
 		if runs && !slices.ContainsFunc(startingBetween(n.messages, from, until), isAboutPeer) {
 			n.recordLogGap(reported.Time)
@@ -301,7 +301,8 @@ func (ns *nodeStates) narrowUnobservedCrashes(downtimes []Downtime) {
 		d := &downtimes[i]
 		wouldNotice := func(n *nodeHistory) bool {
 			p := n.processAt(d.From)
-			return p != nil && p.FirstTime < d.lastAlive && !n.isDown(d.From, d.From-d.lastAlive) &&
+			return p != nil && p.FirstTime < d.lastAlive && !n.isWaitingAt(d.lastAlive) &&
+				!n.isDown(d.From, d.From-d.lastAlive) &&
 				firstOverlap(n.logGaps, Interval{From: d.lastAlive, To: d.From}) == nil &&
 				len(startingBetween(n.ownMessages[serverlog.PeerDead], d.lastAlive, d.From)) == 0
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/base/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -426,6 +427,11 @@ func (ns *nodeStates) recordStart(node *nodeHistory, started *serverlog.Process)
 	if !node.hasLoggedWork(at, life.end()) && !ns.isCapturedAlive(node, life) {
 		last.unprovenStart = at
 	}
+	// A restart does not end a network partition. The new process waits until it reaches its peers.
+	if ready := startingBetween(node.ownMessages[serverlog.RolesStarted], at, life.end()); len(ready) > 0 &&
+		last.Cause == Isolated && node.isWaitingAt(at+briefDowntime) {
+		last.To = ready[0].Time
+	}
 }
 
 // workKinds are messages that a node logs only after it has started its roles.
@@ -439,6 +445,19 @@ func (n *nodeHistory) hasLoggedWork(from, to Time) bool {
 	return slices.ContainsFunc(workKinds, func(kind serverlog.Kind) bool {
 		return len(startingBetween(n.ownMessages[kind], from, to)) > 0
 	})
+}
+
+// isWaitingAt reports whether the last process of n to start before the given time had not logged
+// any work by then, and no peer had seen it alive. A process that waits to join the cluster
+// receives no gossip, and so is no witness.
+func (n *nodeHistory) isWaitingAt(at Time) bool {
+	i := countBefore(n.processes, at+1)
+	if i == 0 || !n.processes[i-1].HasStart {
+		return false
+	}
+	started := n.processes[i-1].FirstTime
+	return !n.hasLoggedWork(started, at+1) &&
+		len(startingBetween(n.peerMessages[serverlog.PeerAlive], started, at+1)) == 0
 }
 
 // recordUnobservedCrash handles a start of node at the given time, although nothing showed that the
@@ -473,7 +492,7 @@ func (ns *nodeStates) recordUnobservedCrash(node *nodeHistory, at Time) *Downtim
 func (ns *nodeStates) hasSurvivor(at Time) bool {
 	return slices.ContainsFunc(ns.sortedNodes, func(n *nodeHistory) bool {
 		p := n.processAt(at)
-		return p != nil && p.LastTime > at+timeTolerance && !n.isDown(at, 0)
+		return p != nil && p.LastTime > at+timeTolerance && !n.isDown(at, 0) && !n.isWaitingAt(at)
 	})
 }
 
@@ -509,7 +528,7 @@ func (ns *nodeStates) countObservers(dead *nodeHistory, at Time) (count int, has
 		case p == nil:
 			hasUnlogged = true
 		// a process that just started does not know all peers yet
-		case !p.HasStart || at-p.FirstTime >= briefDowntime/2:
+		case !p.HasStart || at-p.FirstTime >= briefDowntime/2 && !n.isWaitingAt(at):
 			count++
 		}
 	}
@@ -588,8 +607,11 @@ func (ns *nodeStates) classifyDeath(died message, observer, peer *nodeHistory, r
 	observers, hasUnloggedObservers := ns.countObservers(peer, at)
 	declarations := firstMessagesBetween(peer.peerMessages[serverlog.PeerDead], at, at+timeTolerance)
 	agreeing := max(countNodePairs(declarations), 1)
+	isIsolated := func(m message) bool { return ns.node(m.Process.Node.ID).isolationFrom(1, at) != nil }
 	switch {
 	case 2*agreeing <= observers: // no majority
+		return ""
+	case observers > 0 && len(declarations) > 0 && lists.All(declarations, isIsolated): // these declare every peer dead
 		return ""
 	case !peer.HasLog && !hasRestarted, running == nil && hasSurvived:
 		return Unreachable

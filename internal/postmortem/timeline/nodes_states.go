@@ -124,6 +124,14 @@ func (n *nodeHistory) logCoverageStart() Time {
 	return n.processes[0].FirstTime
 }
 
+// unloggedTimes returns, in order, the times for which the input lacks the log of n.
+func (n *nodeHistory) unloggedTimes() []Interval {
+	if since := n.logCoverageStart(); since != 0 {
+		return sortAndMerge(append([]Interval{{To: zeroIfEndless(since)}}, n.logGaps...))
+	}
+	return n.logGaps
+}
+
 // lastDowntime returns the latest downtime of n that began at or before the given time, or nil if
 // there is none.
 func (n *nodeHistory) lastDowntime(at Time) *Downtime {
@@ -247,13 +255,40 @@ func namesAllNodes(logs *logIndex, rosters rosterList) bool {
 		slices.ContainsFunc(logs.byKind[serverlog.RolesStarted], hasMetPeers)
 }
 
-// majorityReturnsAt reports whether fewer than a majority of members run at the given time. If so,
-// back is when enough of them have returned, or endOfTime if they never do.
+// votesFrom returns the first time, from at on, when n runs with the metadata-server role, or
+// endOfTime. A voter that has dropped the role stays a member, but does not vote.
+func (n *nodeHistory) votesFrom(at Time) Time {
+	if n.isOutOfService(at) {
+		at = n.lastDowntime(at).end()
+	}
+	for n.lacksMetadataRoleAt(at) {
+		next := startingBetween(n.ownMessages[serverlog.ServerStarting], at+second, endOfTime)
+		if len(next) == 0 {
+			return endOfTime
+		}
+		at = next[0].Time
+	}
+	return at
+}
+
+// lacksMetadataRoleAt reports whether the last process of n to start by the given time logged that
+// it is no metadata server.
+func (n *nodeHistory) lacksMetadataRoleAt(at Time) bool {
+	i := countBefore(n.processes, at+1)
+	if i == 0 {
+		return false
+	}
+	started := startingBetween(n.ownMessages[serverlog.RolesStarted], n.processes[i-1].FirstTime, endOfTime)
+	return len(started) > 0 && started[0].Process == n.processes[i-1].Process && started[0].LacksMetadataRole
+}
+
+// majorityReturnsAt reports whether fewer than a majority of members can vote at the given time. If
+// so, back is when enough of them have returned, or endOfTime if they never do.
 func (ns *nodeStates) majorityReturnsAt(members []cluster.NodeID, at Time) (back Time, isLost bool) {
 	var returns []Time // when each member that is down returns
 	for _, id := range members {
-		if n := ns.node(id); n.isOutOfService(at) {
-			returns = append(returns, n.lastDowntime(at).end())
+		if back := ns.node(id).votesFrom(at); back > at {
+			returns = append(returns, back)
 		}
 	}
 	running := len(members) - len(returns)
@@ -307,6 +342,7 @@ func (ns *nodeStates) findLostDisks(intact []Window) []Incident {
 		node := ns.node(id)
 		risk := Incident{Period: Period{Impact: ImpactData, Ending: Undecided, Began: Window{Latest: first.From}}}
 		risk.Title = cmp.Or(node.labelAt(first.From), same[0].Process.Name, "A node") + " lost the data on its disk"
+		risk.isLostDisk = true
 		risk.LastSeen = slices.Max(lists.Map(same, func(m message) Time { return m.LastTime }))
 		if id != 0 {
 			risk.Nodes = []cluster.NodeID{id}

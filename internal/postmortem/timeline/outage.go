@@ -123,6 +123,7 @@ type loggedOutage struct {
 	stoppages []stoppage // empty if only the leaders show the outage
 	causes    []Downtime // the downtimes that began the outage, in order
 	awaited   []Downtime // the result of Timeline.findAwaited
+	doubts    outage     // the result of Timeline.doubtsBefore
 	// isShutdown is the result of Timeline.isFinalShutdown.
 	isShutdown bool
 }
@@ -211,18 +212,10 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 		causes:    slices.Clone(startingNear(t.logged.downtimes, span.From)),
 	}
 	o.stoppages = lists.Filter(o.stoppages, func(s stoppage) bool { return s.end() >= span.From })
-	for _, ofPartition := range lists.GroupBy(o.parts, unavailability.partition) {
-		o.endsBy = max(o.endsBy, ofPartition[len(ofPartition)-1].endsBy)
-	}
-	for _, s := range o.stoppages {
-		o.endsBy = max(o.endsBy, s.endsBy)
-	}
 	for _, s := range startingNear(o.stoppages, span.From) {
 		o.causes = append(o.causes, lists.Without(s.causes, o.causes)...)
 	}
-	if o.endsBy <= o.end() {
-		o.endsBy = 0
-	}
+	o.endsBy = t.latestEnd(o)
 	// Do not present late gossip as the cause if a node really failed, or if the outage may have begun
 	// earlier.
 	failures := lists.Filter(o.causes, func(d Downtime) bool { return !d.mayBeLateGossip() })
@@ -230,7 +223,7 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 		o.causes = failures
 	}
 	slices.SortStableFunc(o.causes, compareStartTimes)
-	o.awaited, o.isShutdown = t.findAwaited(o), t.isFinalShutdown(o)
+	o.awaited, o.doubts, o.isShutdown = t.findAwaited(o), t.doubtsBefore(o), t.isFinalShutdown(o)
 	return o
 }
 
@@ -290,6 +283,13 @@ func (t *Timeline) incidentOf(o *loggedOutage) *Incident {
 	default:
 		incident.Ending, incident.Ended = Resolved, Window{end, max(end, o.endsBy)}
 	}
+	// If the logs show only a recovery, partitions with an unknown leader may have recovered later.
+	// A slow campaign is logged only when it ends, which may be after the end of the logs.
+	if o.To != 0 && incident.HasEnded() && o.followsUnknown && !incident.Began.IsExact() &&
+		(!t.showsRecoveryOfAll(o) || o.To+briefDowntime > t.logged.span.To) {
+		incident.Ended.Latest = 0
+		incident.endBy(t.captured.served, end)
+	}
 	return incident
 }
 
@@ -337,8 +337,8 @@ func (t *Timeline) beginningOf(o *loggedOutage) Window {
 			began.Earliest = first
 		}
 	}
-	if doubts := t.doubtsBefore(o); len(doubts) > 0 {
-		began.Earliest = min(began.Earliest, doubts[0].From)
+	if len(o.doubts) > 0 {
+		began.Earliest = min(began.Earliest, o.doubts[0].From)
 	}
 	for _, served := range slices.Backward(t.captured.served[:countBefore(t.captured.served, o.From)]) {
 		if served.Latest <= o.From { // otherwise it may have observed the recovery

@@ -124,7 +124,7 @@ func TestAddCampaigns_FirstLoggedLeader_Decisions(t *testing.T) {
 		{"window of an old cluster", "2 is N1:2; 20 leads e3" + slow, "at least 10-20"},
 		{"restart", "1 start; 2 is N1:3; 2 ready; 20 leads e3" + slow, "at least 10-20"},
 		{"new node of an old cluster", "1 start; 1 members N1, N4; 2 is N4:1; 2 ready; 20 leads e9" + slow,
-			"at least 10-20, unknown 20-"},
+			"at least 10-20, unknown 1-"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if got := scriptAvailability(scriptedTimeline(t, test.script)); got != test.want {

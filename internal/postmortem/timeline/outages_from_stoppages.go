@@ -182,7 +182,8 @@ func (cv *clusterView) witnessedUntil(at Time) Time {
 	for _, n := range cv.sortedNodes {
 		// A log may begin a little later, because a node with nothing to report logs nothing before the
 		// failure of a peer.
-		if n.logCoverageStart() > at+timeTolerance || cv.absences.at(n.ID, at) != nil || n.isDown(at, 0) {
+		if n.logCoverageStart() > at+timeTolerance || cv.absences.at(n.ID, at) != nil || n.isDown(at, 0) ||
+			n.isWaitingAt(at) {
 			continue
 		}
 		end := endOfTime
@@ -335,7 +336,7 @@ const maxStoppageIntervals = 1 << 18
 // used.
 func (pa *partitionAnalyzer) applyStoppages(partition *Partition, leaderships []leadership, messages []message) {
 	ofLeaders := sortAndMerge(partition.Outages)
-	for _, s := range pa.stoppages[max(0, len(pa.stoppages)-maxStoppageIntervals/len(pa.logs.byPartition)):] {
+	for _, s := range pa.stoppages[max(0, len(pa.stoppages)-maxStoppageIntervals/len(pa.ids)):] {
 		for _, span := range pa.outagesIn(s, leaderships, messages) {
 			known := firstOverlap(ofLeaders, Interval{From: min(span.end(), s.end()), To: span.To})
 			if known != nil && known.From <= s.end() {
@@ -454,7 +455,7 @@ func (pa *partitionAnalyzer) nextService(messages []message, after Time) (served
 // pa.quorumDoubts, until its messages or a capture show that it serves.
 func (pa *partitionAnalyzer) applyQuorumDoubts(partition *Partition, messages []message) {
 	doubts := pa.quorumDoubts
-	if excess := len(doubts) - max(1, maxStoppageIntervals/len(pa.logs.byPartition)); excess > 0 {
+	if excess := len(doubts) - max(1, maxStoppageIntervals/len(pa.ids)); excess > 0 {
 		partition.addUnknown(Interval{From: doubts[0].From, To: doubts[excess-1].To})
 		doubts = doubts[excess:]
 	}

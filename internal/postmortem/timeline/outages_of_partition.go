@@ -20,6 +20,10 @@ type Partition struct {
 	// leader.
 	Outages []Interval `json:"outages"`
 	Unknown []Interval `json:"unknown,omitempty"`
+
+	// doubts are the times in which the partition was in doubt or unavailable, in order, and split
+	// wherever it is known to have served. The list is empty if it was never in doubt.
+	doubts []Interval
 }
 
 // Union returns a copy of p that also has the outages and the unknown intervals of others.
@@ -77,6 +81,7 @@ const (
 // A partitionAnalyzer holds the inputs of analyzePartitions, and collects the migrations.
 type partitionAnalyzer struct {
 	*clusterView
+	ids          []uint32 // of the partitions, sorted
 	stoppages    []stoppage
 	quorumDoubts []Interval
 	served       []Window         // see captureFacts
@@ -88,14 +93,26 @@ type partitionAnalyzer struct {
 // leader. migrations are the outages that were due to the migration to Restate 1.8.
 //
 // During quorumDoubts, the state of a partition is unknown until its messages or a capture show
-// that it serves. served lists the times of the captures that observed a working cluster.
+// that it serves. failingWrites is the result of findFailingWrites. served lists the times of the
+// captures that observed a working cluster.
 func (cv *clusterView) analyzePartitions(
-	stoppages []stoppage, quorumDoubts []Interval, served []Window,
+	stoppages []stoppage, quorumDoubts, failingWrites []Interval, served []Window,
 ) (partitions []Partition, migrations []unavailability) {
 	pa := &partitionAnalyzer{clusterView: cv, stoppages: stoppages, quorumDoubts: quorumDoubts, served: served}
 	partitions = []Partition{}
-	for _, id := range slices.Sorted(maps.Keys(cv.logs.byPartition)) {
+	pa.ids = slices.Collect(maps.Keys(cv.logs.byPartition))
+	if len(cv.goneBy) > 0 { // a node without a log may lead a partition that its follower merely started
+		for _, started := range cv.logs.byKind[serverlog.ProcessorStarted] {
+			pa.ids = append(pa.ids, started.ID)
+		}
+	}
+	pa.ids = lists.SortedUnion(pa.ids)
+	for _, id := range pa.ids {
 		partitions = append(partitions, pa.analyzePartition(id))
+	}
+	disturbances := cv.findDisturbances(slices.Concat(quorumDoubts, failingWrites), partitions)
+	for i := range partitions {
+		pa.applyDoubts(&partitions[i], disturbances)
 	}
 	return partitions, pa.migrations
 }
@@ -113,7 +130,8 @@ func (pa *partitionAnalyzer) analyzePartition(id uint32) Partition {
 		first := leaderships[0]
 		hasEarlierDowntime := countBefore(pa.downtimes, first.From) > 0
 		mayHavePredecessor := first.epoch > firstEpoch
-		if pa.logsCoverStart && hasEarlierDowntime && mayHavePredecessor {
+		lacksProcess := len(pa.goneBy) > 0 || pa.beginsWithRestart // which may have been that predecessor
+		if mayHavePredecessor && (pa.logsCoverStart && hasEarlierDowntime || !pa.logsCoverStart && lacksProcess) {
 			partition.Unknown = []Interval{{From: pa.logs.from, To: first.From}}
 		}
 	case failed >= 0 && pa.logsCoverStart && len(pa.logGaps) == 0 && !pa.logs.mayOmitLeaders:
@@ -123,7 +141,9 @@ func (pa *partitionAnalyzer) analyzePartition(id uint32) Partition {
 			{From: messages[failed].Time, Explanation: explanation, AtLeast: pa.beginsWithRestart},
 		}
 	default: // no leader is logged, as with releases up to 1.7.2
-		if !pa.logsCoverStart {
+		if len(pa.goneBy) > 0 && !pa.logs.mayOmitLeaders && !pa.beginsMidRun { // no node with a log ever led it
+			partition.Unknown = []Interval{{From: pa.logs.from}}
+		} else if !pa.logsCoverStart {
 			partition.Unknown = []Interval{{From: pa.logs.from, To: zeroIfEndless(pa.allLogsSince)}}
 		}
 		leaderships = pa.inferLeaderships(startingBetween(messages, pa.allLogsSince, endOfTime))
@@ -131,8 +151,24 @@ func (pa *partitionAnalyzer) analyzePartition(id uint32) Partition {
 	if len(leaderships) > 0 {
 		partition.Since = leaderships[0].From
 	}
+	pa.addUnknownBeforeLeader(&partition)
 	pa.addOutages(&partition, leaderships, messages)
 	return partition
+}
+
+// addUnknownBeforeLeader adds the times in which partition may have had a leader, or lost one,
+// before its first known leader took over: from a gap in the logs, and from the isolation of a node
+// that lasted until the takeover.
+func (pa *partitionAnalyzer) addUnknownBeforeLeader(partition *Partition) {
+	if gap := firstOverlap(pa.logGaps, Interval{To: partition.Since}); gap != nil {
+		partition.addUnknown(Interval{From: gap.From, To: partition.Since})
+	}
+	for _, n := range pa.sortedNodes {
+		d := n.lastDowntime(partition.Since - briefDowntime)
+		if d != nil && d.Cause == Isolated && d.end() > partition.Since {
+			partition.addUnknown(Interval{From: d.From, To: partition.Since})
+		}
+	}
 }
 
 // addOutages adds the outages and the unknown intervals of all leaderships and stoppages to
@@ -189,7 +225,7 @@ func (p *Partition) addOutage(span Interval) {
 // addPossibleOutage records span as an outage if isCertain is set, and otherwise as unknown.
 func (p *Partition) addPossibleOutage(span Interval, isCertain bool) {
 	if isCertain {
-		p.Outages = append(p.Outages, span)
+		p.addOutage(span)
 	} else {
 		p.addUnknown(span)
 	}
@@ -210,6 +246,18 @@ func (pa *partitionAnalyzer) addLeaderOutages(partition *Partition, leader, next
 	if hidden := firstOverlap(pa.unlogged, leader.Interval); hidden != nil && !next.directlyFollows(leader) {
 		until := zeroIfEndless(min(leader.end(), max(leader.From, pa.allLogsSince)))
 		partition.addUnknown(Interval{From: max(leader.From, hidden.From), To: until})
+	}
+	// Only the leader logs that it cannot write, even if the epochs prove that it led all the time.
+	for _, unlogged := range leader.Interval.within(leader.unloggedTimes()) {
+		partition.addUnknown(unlogged)
+	}
+	// The witness of a crash may be among the missing logs. The crash is then as early as the last
+	// line.
+	if later := startingBetween(leader.Downtimes, leader.From, endOfTime); len(later) > 0 && later[0].lastAlive != 0 {
+		silence := Interval{From: later[0].lastAlive, To: min(later[0].From, leader.end())}
+		if !pa.hasAllLogs(silence) || firstOverlap(pa.logGaps, silence) != nil {
+			partition.addUnknown(silence)
+		}
 	}
 	if pa.hasDisabledScheduler(leader) {
 		partition.Outages = append(partition.Outages, Interval{
@@ -472,12 +520,20 @@ func (pa *partitionAnalyzer) appendBackoffInterval(wave message, leaderships []l
 		span.To = others[0].From
 		span.AtLeast = false
 	}
-	if replaced := pa.segmentReplacedAt(wave, span.end()); replaced < span.end() {
+	replaced := pa.segmentReplacedAt(wave, span.end())
+	if replaced < span.end() {
 		span.To = max(span.From, replaced)
 		span.AtLeast = true
 	}
 	if span.AtLeast {
 		span.endsBy = span.To + timeTolerance
+	}
+	// The retry cannot have succeeded if all of those nodes were still down. The log of the leader
+	// has then ended too early to show its failure.
+	isStillDown := func(id cluster.NodeID) bool { return pa.node(id).isOutOfService(span.To) }
+	if span.AtLeast && replaced > span.To && len(wave.Nodes) > 0 && lists.All(wave.Nodes, isStillDown) &&
+		wave.Process.LastTime < span.To {
+		span.endsBy, _ = pa.nextService(pa.logs.byPartition[wave.ID], span.To)
 	}
 	return span
 }

@@ -113,13 +113,9 @@ func addIncidents(p *page.Page, tl *Timeline) []*Incident {
 	if p.ShowAll {
 		listed = slices.Clone(tl.Incidents)
 	}
-	briefCount := len(tl.Incidents) - len(listed)
-	mayBeLonger := slices.ContainsFunc(tl.Incidents, func(i *Incident) bool { return i.isBrief() && i.mayBePart() })
-	brief := wording.Count(briefCount, "outage") + " of " + wording.If(mayBeLonger, "which the server logs show ") +
-		"under " + wording.Duration(minNotableOutage)
 	if len(listed) < 2 {
-		if briefCount > 1 {
-			p.AddLine("There were ", brief, ".")
+		if brief := tl.describeBriefOutages(); brief != "" {
+			p.AddLine(brief)
 		}
 		return nil
 	}
@@ -145,11 +141,27 @@ func addIncidents(p *page.Page, tl *Timeline) []*Incident {
 	p.AddBlock(page.Block{Kind: page.TableBlock, Header: header, Rows: rows, IsProse: true})
 	more := len(listed) - len(shown)
 	rest := wording.JoinNonEmpty(" and ",
-		wording.If(more > 0, wording.Count(more, "more incident")), wording.If(briefCount > 0, brief))
+		wording.If(more > 0, wording.Count(more, "more incident")),
+		wording.If(len(listed) < len(tl.Incidents), tl.countBriefOutages()))
 	if rest != "" {
 		p.AddIndented(2, "… and ", rest)
 	}
 	return shown
+}
+
+// describeBriefOutages returns the sentence that ends the first paragraph if there are several
+// brief outages and no table of incidents. Otherwise it returns "".
+func (t *Timeline) describeBriefOutages() string {
+	notable := len(t.notableIncidents())
+	return wording.If(notable < 2 && len(t.Incidents)-notable > 1, "There were "+t.countBriefOutages()+".")
+}
+
+// countBriefOutages returns a phrase such as "2 outages of under 5 s".
+func (t *Timeline) countBriefOutages() string {
+	brief := lists.Filter(t.Incidents, (*Incident).isBrief)
+	return wording.Count(len(brief), "outage") + " of " +
+		wording.If(slices.ContainsFunc(brief, (*Incident).mayBePart), "which the server logs show ") +
+		"under " + wording.Duration(minNotableOutage)
 }
 
 // formatLength returns how long an incident lasted, as far as the input shows that.
@@ -174,15 +186,20 @@ func (t *Timeline) formatLength(i *Incident) string {
 // wholeLengthBounds is like Period.lengthBounds, but gives only a lower bound if the logs may show
 // just the end of a longer outage.
 func (i *Incident) wholeLengthBounds() (shortest, longest Time) {
-	if i.mayBePart() {
+	if i.mayBePart() && i.Began.IsExact() {
 		return i.Certain().length(), 0
 	}
 	return i.lengthBounds()
 }
 
-// mayBePart reports whether i is an outage with exact times from the server logs that may
-// nevertheless be only the end of a longer outage.
-func (i *Incident) mayBePart() bool { return i.isDatedByLogs() && i.logged.followsUnknown }
+// mayBePart reports whether i is an outage whose times are those in the server logs, but that may
+// be only the end of a longer outage.
+func (i *Incident) mayBePart() bool {
+	if i.isDatedByLogs() {
+		return i.logged.followsUnknown
+	}
+	return i.isEndLogged() && len(i.logged.doubts) > 0 && i.logged.isHandover() && i.Began.Latest == i.logged.From
+}
 
 // An eventList is the page.EventList of a timeline. The HTML template draws its chart from the
 // fields.

@@ -207,7 +207,7 @@ func (t *Timeline) annotateEffects() {
 		t.Events[i].CausedOutage = false
 	}
 	for _, lost := range t.MetadataQuorumLosses {
-		if e := t.closestEvent(lost.From); e != nil && lost.length() > timeTolerance && len(t.Nodes) > 1 {
+		if e := t.closestCause(lost.From, nil); e != nil && lost.length() > timeTolerance && len(t.Nodes) > 1 {
 			e.Effect, e.hasLostQuorum = "no metadata quorum", true
 		}
 	}
@@ -224,7 +224,7 @@ func (t *Timeline) annotateEffects() {
 		case t.logged.logsCoverStart && len(group) == t.partitionCount(group[0].From):
 			what = "all partitions unavailable"
 		}
-		if e := t.closestEvent(group[0].From); e != nil {
+		if e := t.closestCause(group[0].From, partitionIDs(group)); e != nil {
 			e.Effect = joinEffects(e.Effect, what)
 			e.CausedOutage = true
 		}
@@ -242,7 +242,8 @@ func (t *Timeline) outagesByEvent() (groups []outage) {
 	for _, next := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
 		last, at := len(groups)-1, next[0].From
 		follows := last >= 0 && at <= min(groups[last][0].From+briefDowntime, groups[last].end())
-		if follows && t.closestEvent(at) == nil && !intersects(partitionIDs(next), partitionIDs(groups[last])) {
+		ids := partitionIDs(next)
+		if follows && t.closestCause(at, ids) == nil && !intersects(ids, partitionIDs(groups[last])) {
 			groups[last] = append(groups[last], next...)
 		} else {
 			groups = append(groups, next)
@@ -251,13 +252,15 @@ func (t *Timeline) outagesByEvent() (groups []outage) {
 	return groups
 }
 
-// closestEvent returns the event closest to the given time, ignoring service outages, or nil if
-// none is within timeTolerance.
-func (t *Timeline) closestEvent(at Time) (best *Event) {
+// closestCause returns the event closest to the given time that may have stopped the given
+// partitions, or the metadata store if there are none. It returns nil if no such event is within
+// timeTolerance.
+func (t *Timeline) closestCause(at Time, partitions []cluster.PartitionID) (best *Event) {
 	near := startingNear(t.Events, at)
 	for i := range near {
 		isCloser := best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()
-		if isCloser && near[i].Kind != kindServiceDown {
+		isRelated := len(near[i].Partitions) == 0 || intersects(near[i].Partitions, partitions)
+		if isCloser && isRelated && !slices.Contains(harmlessKinds, near[i].Kind) {
 			best = &near[i]
 		}
 	}

@@ -272,16 +272,25 @@ func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 	period, first, last := joinRisks(risks), risks[0], lastToEnd(risks)
 	later := withWorst(risks[1:], worst)
 	if worst != first && !worst.HasEnded() {
-		period.Title += ". Another risk followed: " + worst.Title
+		period.Title += wording.If(worst.follows(first), ". Another risk followed: ") +
+			wording.If(!worst.follows(first), ". There was another risk: ") + worst.Title
 	}
 	s := t.summarizePeriod(&period)
 	var between []Stage
-	for _, risk := range later {
-		between = append(between, t.newStage("then", risk))
+	for i, risk := range later {
+		verb := "also"
+		if risk.follows(first) && lists.All(later[:i], risk.follows) {
+			verb = "then"
+		}
+		between = append(between, t.newStage(verb, risk, risk.Title))
 	}
-	outages := t.incidentsDuring(&period, ImpactOutage)
-	for _, outage := range outages[:min(len(outages), maxStagesPerKind)] {
-		between = append(between, t.newStage("outage", outage))
+	outages := lists.Filter(t.incidentsDuring(&period, ImpactOutage), func(i *Incident) bool {
+		return !i.HasEnded() || max(i.LastSeen, i.Ended.Latest) >= period.selectable().Earliest || i.LastSeen == 0
+	})
+	for i, outage := range outages[:min(len(outages), maxStagesPerKind)] {
+		stage := t.newStage("outage", outage, outage.describeBeside(append(later, first)))
+		stage.outageRank = i + 1
+		between = append(between, stage)
 	}
 	if period.HasEnded() || len(between) > 0 || first.laterTitle != "" {
 		t.tellInOrder(&s, &period, first, between, wording.If(len(risks) == 1, last.resolution))
@@ -302,6 +311,33 @@ func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 		wording.If(omitted > 0, "That period includes "+wording.Count(omitted, "more risk")+"."),
 		wording.If(len(certainTimes(risks)) > 1, "No capture shows a break between these risks."))
 	return s
+}
+
+// follows reports whether the input shows that the incident i began after earlier did: i had not
+// begun when earlier was first seen, or had certainly begun.
+func (i *Incident) follows(earlier *Incident) bool {
+	begunBy := earlierKnown(earlier.seen.Earliest, earlier.Began.Latest)
+	return begunBy != 0 && begunBy <= i.Began.Earliest && i.Began != earlier.Began
+}
+
+// describeBeside returns a short title of the outage i, for a summary that also tells the given
+// risks. It omits the causes that are among these, and the later stages of the outage.
+func (i *Incident) describeBeside(risks []*Incident) string {
+	var causes []string
+	for _, cause := range i.namedCauses() {
+		if !slices.ContainsFunc(risks, func(risk *Incident) bool { return slices.Contains(risk.errors, cause) }) {
+			causes = append(causes, cause.Title)
+		}
+	}
+	if i.logged != nil { // the order is that of Title
+		causes = slices.Insert(causes, 0, i.trigger)
+	} else {
+		causes = append(causes, i.trigger)
+	}
+	if cause := wording.JoinNonEmpty(". ", causes...); cause != "" {
+		return wording.JoinNonEmpty(": ", i.subject, cause)
+	}
+	return cmp.Or(i.symptom, i.Title)
 }
 
 // withWorst returns a copy of the first maxStagesPerKind risks. If worst comes later in risks, it
@@ -345,12 +381,18 @@ func (t *Timeline) risksConnectedTo(worst *Incident) []*Incident {
 // risk may have ended, or by its last sighting if it has not ended. A delay of up to maxBridgedGap
 // after that end is allowed if the two risks may have overlapped. For example, the capture that
 // proves the end may be an export, which cannot reveal every kind of risk.
+//
+// A risk without a known end also continues in a later one of the same node, or in one that appears
+// as it disappears. The removal of a node hides the loss of its disk, but does not repair it.
 func (i *Incident) continuesRisk(earlier *Incident) bool {
 	begunBy := i.Certain().Earliest
 	if begunBy <= max(earlier.Certain().Latest, earlier.Ended.Latest) {
 		return true
 	}
-	mayHaveOverlapped := earlier.HasEnded() && i.Began.Earliest <= earlier.seen.Latest
+	mayHaveOverlapped := i.Began.Earliest <= earlier.seen.Latest
+	if !earlier.HasEnded() {
+		return intersects(i.Nodes, earlier.Nodes) || mayHaveOverlapped && i.Began.Earliest != 0
+	}
 	return mayHaveOverlapped && begunBy <= earlier.Ended.Latest+maxBridgedGap
 }
 
@@ -469,7 +511,14 @@ func (t *Timeline) describeRiskDuring(outage *Incident) string {
 		return risk.Ending == Ongoing || risk.Certain().Latest >= outage.selectable().Earliest
 	})
 	if risk == nil {
-		return ""
+		// Server logs mention a lost disk only when its node starts, and never show the repair.
+		lost := lists.FindFirst(t.Incidents, func(i *Incident) bool {
+			return i.isLostDisk && !i.HasEnded() && i.Began.Latest <= outage.Began.Latest
+		})
+		if lost == nil {
+			return ""
+		}
+		return "Data may also be at risk: " + lost.Title + " " + t.describeWindow(lost.Began) + "."
 	}
 	isNamed := len(risk.errors) > 0 && slices.Contains(outage.namedCauses(), risk.errors[0])
 	start := "Data was also at risk"

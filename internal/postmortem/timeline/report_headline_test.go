@@ -52,6 +52,10 @@ func TestSummarizeWorst_TellsTheWholeIncidentInOrder(t *testing.T) {
 			" for 11 to 15 min.", []string{"began A", "then B", "ended "}},
 		{"only a fuller capture long after shows the next", []*Incident{risk("B", 5, 40, 41, 42)},
 			" for 8 to 10 min.", []string{"began A", "ended "}},
+		{"the same capture first shows both", []*Incident{risk("B", 1, 2, 5, 6)},
+			" for 8 to 10 min.", []string{"began A", "also B", "ended "}},
+		{"no capture rules the next out", []*Incident{risk("B", 0, 4, 5, 6)},
+			" for at least 8 min.", []string{"began A", "also B", "ended "}},
 		{"three in a row", []*Incident{risk("C", 15, 16, 20, 21), risk("B", 10, 11, 15, 16)},
 			" for 18 to 20 min.", []string{"began A", "then B", "then C", "ended "}},
 		{"an outage during it", []*Incident{seenIn("X", ImpactOutage, 3, 4, 5, 6)},
@@ -129,6 +133,28 @@ func TestDescribeLongest_CoversEveryOutage(t *testing.T) {
 	} {
 		if got := describeLongest([]*Incident{proven, other}); got != want {
 			t.Errorf("describeLongest() with the outage %q = %q, want %q", other.Title, got, want)
+		}
+	}
+}
+
+func TestSummary_FitOmitsTheLeastImportantFirst(t *testing.T) {
+	for _, row := range []struct {
+		room int
+		want string
+	}{
+		{9, "long cause here|began worst lesser|first second"},
+		{8, "long cause here|began worst|first second"},
+		{6, "cause|began worst|first second"},
+		{5, "cause|began|first second"},
+		{4, "cause|began|first"},
+		{0, "cause|began|"},
+	} {
+		s := Summary{Verdict: "OUTAGE", Why: "long cause here", briefWhy: "cause",
+			Stages: []Stage{{Verb: "began"}, {Verb: "worst", outageRank: 1}, {Verb: "lesser", outageRank: 2}}}
+		s.fit(row.room, "first", "second")
+		verbs := strings.Join(lists.Map(s.Stages, func(stage Stage) string { return stage.Verb }), " ")
+		if got := s.Why + "|" + verbs + "|" + s.Remarks; got != row.want {
+			t.Errorf("fit(%d) leaves %q, want %q", row.room, got, row.want)
 		}
 	}
 }

@@ -35,6 +35,8 @@ type Summary struct {
 
 	// course states in sentences what Stages add to the headline, for output without Stages.
 	course string
+	// briefWhy replaces Why in a summary that is too long. It omits the later stages of the outage.
+	briefWhy string
 }
 
 // A Stage is one line in the summary of an incident, such as "began at 03:12:40: N4 was removed".
@@ -43,6 +45,9 @@ type Stage struct {
 	Verb, When, What string
 
 	at Time // by when the stage had begun
+	// outageRank is 1 for the worst outage during a risk, 2 for the next, and 0 for any other
+	// stage.
+	outageRank int
 }
 
 func (s *Summary) addRemarks(sentences ...string) {
@@ -60,12 +65,20 @@ func (s *Summary) Details() string { return wording.JoinNonEmpty(" ", s.course, 
 // summarize returns the summary of t. It describes the worst incident or, if there is none, what
 // the input does and does not prove. caveats is the result of findCaveats.
 func (t *Timeline) summarize(caveats []string) Summary {
-	s := t.summarizeLogs(caveats)
+	s, doubt := t.summarizeLogs(caveats), t.describeWorstDoubt()
 	logs := wording.JoinNonEmpty(" ", s.Statement, s.Remarks)
 	hasFault := len(t.Incidents) > 0 && !t.Incidents[0].Suppressed
 	isOutsideInput := t.To < t.From && t.Captures.Count == 0
+	closing := wording.JoinNonEmpty(" ", t.describeFinalPanics(), wording.If(t.SharesName, namesakeRemark),
+		t.describeUnloggedRestart())
 	areLogsCalm := !hasFault && t.To != 0
 	switch allClear, limits := t.describeAbsenceOfErrors(); {
+	case doubt != "" && (!hasFault || t.Incidents[0].isBrief()):
+		s = Summary{Statement: "Unknown: " + doubt}
+		s.addRemarks(t.describeLogCoverage(), wording.If(hasFault, t.describeNewest()))
+		if t.Captures.Count > 0 && !hasFault {
+			s.addRemarks(allClear, limits)
+		}
 	case isOutsideInput, !hasFault && t.Captures.Count == 0: // keep the result of summarizeLogs
 	case areLogsCalm:
 		s.addRemarks(t.describeLogCoverage(), allClear, limits)
@@ -73,13 +86,18 @@ func (t *Timeline) summarize(caveats []string) Summary {
 		s = Summary{Statement: allClear, Remarks: wording.JoinNonEmpty(" ", limits, logs)}
 	default:
 		s = t.summarizeWorst(t.Incidents[0])
+		if doubt != "" {
+			s.Meanwhile, logs = wording.JoinNonEmpty(" ", s.Meanwhile, wording.Capitalize(doubt)), ""
+		}
 		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
 			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
 		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat), t.describeEarlierRisk(),
-			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
+			t.describeLastingOutage())
+		room := maxSummaryWords - countWords(closing, t.describeBriefOutages())
+		s.fit(room, t.describeNewest(), t.describeAvailability(logs))
 	}
 	s.Restore = t.describeRestores()
-	s.addRemarks(t.describeFinalPanics(), wording.If(t.SharesName, namesakeRemark), t.describeUnloggedRestart())
+	s.addRemarks(closing)
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
 		s.addRemarks("The input does not show the start of " + wording.Count(count, "incident") +
 			" seen after the selected time.")
@@ -107,12 +125,9 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 	default:
 		period := worst.Period
 		period.Title = cmp.Or(worst.symptom, worst.Title)
-		if worst.logged != nil && t.mayEndLater(worst.logged) {
-			period.Ended.Latest = 0
-		}
 		s = t.summarizePeriod(&period)
 	}
-	s.Why, s.Meanwhile = worst.why, t.describeOtherOutages()
+	s.Why, s.briefWhy, s.Meanwhile = worst.why, worst.briefWhy, t.describeOtherOutages()
 	switch {
 	case worst.Impact == ImpactOutage:
 		s.Meanwhile, s.Remarks = t.describeRiskDuring(worst), worst.details
@@ -130,13 +145,6 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		s.addRemarks(t.quorumSentence())
 	}
 	return s
-}
-
-// mayEndLater reports whether the outage o may have lasted longer than the logs show, because
-// partitions with an unknown leader may have recovered later. A slow campaign is logged only when
-// it ends, which may be after the end of the logs.
-func (t *Timeline) mayEndLater(o *loggedOutage) bool {
-	return o.followsUnknown && (!t.showsRecoveryOfAll(o) || o.To+briefDowntime > t.logged.span.To)
 }
 
 // describeLastingOutage returns a remark if the server logs end during an outage that is not the
@@ -182,10 +190,9 @@ func (t *Timeline) describeFinalPanics() string {
 		strings.Join(clauses, ", and with ") + "."
 }
 
-// newStage returns a stage with the given verb that states when the incident i began, and its
-// title.
-func (t *Timeline) newStage(verb string, i *Incident) Stage {
-	return Stage{Verb: verb, When: t.describeWindow(i.Began), What: i.Title, at: i.Certain().Earliest}
+// newStage returns a stage with the given verb and title that states when the incident i began.
+func (t *Timeline) newStage(verb string, i *Incident, title string) Stage {
+	return Stage{Verb: verb, When: t.describeWindow(i.Began), What: title, at: i.Certain().Earliest}
 }
 
 // tellInOrder rewrites s, the result of summarizePeriod for p, as a list of stages. The start and
@@ -199,7 +206,9 @@ func (t *Timeline) tellInOrder(s *Summary, p *Period, first *Incident, between [
 	cause := first.Title
 	if first.laterTitle != "" {
 		cause = first.firstTitle
-		between = append(between, Stage{"then", t.describeWindow(first.changed), first.laterTitle, first.changed.Latest})
+		between = append(between, Stage{
+			Verb: "then", When: t.describeWindow(first.changed), What: first.laterTitle, at: first.changed.Latest,
+		})
 	}
 	length := wording.If(p.HasEnded() || p.Certain().length() > sameMoment, p.describeLength())
 	s.Lead = wording.If(p.Suppressed, " (suppressed)") + wording.If(p.Ending == Ongoing, ", ongoing") +
@@ -232,7 +241,7 @@ func (t *Timeline) describeAvailability(logs string) string {
 	case isOutage(t.Incidents[0]), slices.ContainsFunc(t.Incidents, isLogged):
 		return t.describeLogCoverage()
 	}
-	needsLabel := t.From < t.To && t.Captures.Count > 0
+	needsLabel := logs != "" && t.From < t.To && t.Captures.Count > 0
 	return wording.If(needsLabel, "Server logs, "+t.FormatWindow(Window{t.From, t.To})+": ") + logs
 }
 
@@ -412,7 +421,9 @@ func (t *Timeline) describeNewest() string {
 	case t.Captures.EndsInGap:
 		return "The newest capture could not be checked."
 	case t.captured.lastChecked.hasErrors:
-		return "Run restate-lint check on the newest capture, " + t.Captures.Newest + "."
+		path := t.captured.newestPath
+		return "Run restate-lint check on the newest capture" +
+			wording.If(path != "", ", "+wording.ShellQuotePath(path)) + "."
 	case !lists.All(t.Incidents, (*Incident).HasEnded): // the capture cannot show whether they ended
 		isOngoing := slices.ContainsFunc(t.Incidents, func(i *Incident) bool { return i.Ending == Ongoing })
 		return wording.If(t.captured.lastChecked.reportsErrors && !isOngoing,

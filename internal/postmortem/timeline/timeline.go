@@ -64,6 +64,8 @@ type logFacts struct {
 	totalPartitions       int                // the number of partitions that the logs name
 	downtimes             []Downtime         // of all nodes, in chronological order
 	stoppages             []stoppage         // in order
+	logGaps               []Interval         // see nodeStates
+	failingWrites         []Interval         // see findFailingWrites
 	voterChanges          []message          // the MetadataMembersChanged messages, in order
 	registeredAt          map[nodeStart]Time // see logIndex
 	periodicDroppedBefore Time               // see logIndex
@@ -73,6 +75,13 @@ type logFacts struct {
 	unexplained           []unavailability   // see unexplainedUnknowns
 	lostDisks             []Incident         // see findLostDisks
 	duplicatedNode        cluster.NodeID     // see serverlog.DuplicatedNode
+}
+
+// lacksLinesAround reports whether the log of a node that may have run during span, or just before
+// it, is missing or has a gap then.
+func (l *logFacts) lacksLinesAround(span Interval) bool {
+	span.From -= timeTolerance
+	return !l.hasAllLogs(span) || firstOverlap(l.logGaps, span) != nil
 }
 
 // FormatTime formats a time of day in UTC, preceded by the date if the timeline spans more than 20

@@ -93,6 +93,7 @@ func checkWith(resultOf func(name string) *analyze.Result) func([]string) iter.S
 func timelinesOf(logs []*serverlog.Log, captures ...capture) []*timeline.Timeline {
 	results := make(map[string]*analyze.Result)
 	series := timeline.Series{Check: checkWith(func(name string) *analyze.Result { return results[name] })}
+	series.PathOf = func(name string) string { return name }
 	for i, c := range captures {
 		switch {
 		case c.Result == nil:

@@ -1423,8 +1423,11 @@
 - run: timeline outages/crash-then-restart-without-quorum.tar.zst
   exit: [0]
   says:
-    - 'UTC At least partitions 2 and 3 were unavailable for up to 81 s, starting at 19:05:05\. N2 crashed\.'
+    - 'UTC At least partitions 2 and 3 were unavailable for up to 81 s, starting at 19:05:05\. N2 crashed, and the metadata store lost its quorum\.'
     - 'also show partitions 0 and 4-5 unavailable[^.]* from 19:05:40, when N1 shut down on request'
+  json:
+    'metadata_quorum_losses.#.from': ['2027-01-09T19:05:05.244Z']
+    'metadata_quorum_losses.#.to': ['2027-01-09T19:06:19.795Z']
 
 # Restate 1.8.1: n3 and n4 were frozen at 18:59:55, killed at 19:00:35, and started at 19:00:50.
 # Partitions 0, 2, 4 and 5 failed for 57 to 59 s. The server log of n4 was not saved.
@@ -1444,3 +1447,82 @@
     outages/all-killed-then-stopped-in-turn.tar.zst/logs/n2.log
   exit: [0]
   says: ['also show partitions 1 and 3 unavailable for at least 9 s, from 18:58:27\.']
+
+# Restate 1.7.12: N2 lost its disk at 02:08:41, and N1 was stopped from 02:09:26 to 02:10:14.
+# Partitions 0 and 2 failed for 59 s, and 1 and 3 for 2 min.
+- run: timeline outages/voter-wiped-then-peer-stopped.tar.zst
+  exit: [0]
+  says: ['starting at 02:09:26', 'Data may also be at risk: restate-1 lost the data on its disk']
+
+# Without the log of N3, only failovers are certain.
+- run: timeline outages/voter-wiped-then-peer-stopped.tar.zst/logs/restate-0.log outages/voter-wiped-then-peer-stopped.tar.zst/logs/restate-1.log
+  exit: [0]
+  says: ['do not show whether partitions 0-3 were available from 02:08:41', 'no quorum from 02:09:26 to 02:10:14']
+
+# The exports of that incident. The last one was edited, so that N2 is removed in it.
+- run: timeline removals/disk-lost-then-node-removed.tar.gz
+  exit: [0]
+  says:
+    - 'began between 02:08:23 and 02:08:48: N2 lost its log data then between 02:11:18 and 02:11:29: N2 was removed'
+    - 'newest capture, \S*disk-lost-then-node-removed\.tar\.gz/exports/forms-20270110T021129Z\.'
+
+# Restate 1.8.1: N3 was cut off from 02:12:13 to 02:13:47, and waited to join after its restart at
+# 02:12:47. N2 crashed at 02:13:07, and all partitions failed for about 48 s.
+- run: timeline outages/isolated-node-restarted-then-peer-crashes.tar.zst
+  exit: [0]
+  says: ['isolated by a network partition for 9\d s']
+  never: [lines are missing]
+  json:
+    'incidents.0.began.earliest': '2027-01-10T02:13:07.535Z'
+    'incidents.0.partitions': [0, 1, 2, 3]
+    'nodes.1.downtimes.#.cause': [crashed]
+
+# The isolated N3 declared N2 dead at 02:12:14. That is no evidence, even without the log of N2.
+- run: timeline outages/isolated-node-restarted-then-peer-crashes.tar.zst/logs/restate-0.log outages/isolated-node-restarted-then-peer-crashes.tar.zst/logs/restate-2.log
+  exit: [0]
+  json:
+    'nodes.1.downtimes.#.from': ['2027-01-10T02:13:07.535Z']
+
+# Restate 1.8.1: a rollout dropped the log-server role of N4 and N3. Partitions 0, 2, 4 and 5 failed from
+# 16:11:28 for over 2 min. All nodes were restarted at 16:12:15. Three exports show the same outage.
+- run: timeline outages/role-dropped-then-all-restarted.tar.zst
+  exit: [0]
+  says: ['OUTAGE from about 16:11 for 75 s to 3 min: All partitions were unavailable for some or all of that time']
+  json:
+    'incidents.#(errors.0=="log-not-writable@logs")#.impact': [outage]
+
+# Without the log of N2, there is more to hedge. The first paragraph still has at most 110 words.
+- run: timeline outages/role-dropped-then-all-restarted.tar.zst/exports outages/role-dropped-then-all-restarted.tar.zst/logs/restate-0.log outages/role-dropped-then-all-restarted.tar.zst/logs/restate-2.log outages/role-dropped-then-all-restarted.tar.zst/logs/restate-3.log
+  exit: [0]
+  says: ['UTC\s+OUTAGE(\s+\S+){20,109}\s+Start\s+Length']
+
+# Restate 1.8.1: N4 was removed too early, N3 crashed at 16:16:01, and the restart of the others at 16:16:37
+# stopped all partitions for about 35 s. N2 gave up three partitions at 16:17:37, after a manual snapshot.
+- run: timeline outages/two-lost-then-survivors-restarted.tar.zst
+  exit: [0]
+  json:
+    'incidents.0.began.earliest': '2027-01-09T16:16:37.403Z'
+    'events.#(kind=="manual-snapshot").caused_outage': null
+
+# Restate 1.7.12: the storage of N3 was disabled. N2 crashed at 16:35:50, and all partitions failed for
+# 86 s. The others were restarted at 16:36:30, which is all that the logs of N2 and N3 prove.
+- run: timeline outages/storage-disabled-then-crash.tar.zst/logs/restate-1.log outages/storage-disabled-then-crash.tar.zst/logs/restate-2.log
+  exit: [0]
+  says: ['may already have been unavailable from 16:35:50, when restate-1 crashed']
+
+# Restate 1.7.12: all partitions failed for 25 s from 16:22:33, and for up to 80 s from 16:23:39.
+- run: timeline outages/two-outages-then-shutdown.tar.zst
+  exit: [0]
+  says: ['for up to 80 s, starting at 16:23:39']
+
+# Restate 1.8.1: n1 lost its disk and its log at 04:57:15, and exited when it was started again. n3 crashed
+# at 04:57:55, n2 was restarted, and n3 started at 04:58:47. All partitions failed for 60 to 61 s.
+- run: timeline outages/log-lost-with-disk-then-peer-crashes.tar.zst
+  exit: [0]
+  says: ['n1 lost the data on its disk\. The cluster also had an outage of 60 s']
+
+# Restate 1.7.12: n4 was stopped from 05:00:11 to 05:01:17, and n2 lost its disk at 05:00:32. Partitions 1-3
+# failed for 48 s. The log of n2 is left out, as if it had been on that disk.
+- run: timeline outages/disk-lost-while-peer-is-stopped.tar.zst/logs/n1.log outages/disk-lost-while-peer-is-stopped.tar.zst/logs/n3.log outages/disk-lost-while-peer-is-stopped.tar.zst/logs/n4.log
+  exit: [0]
+  says: ['for 47 to 69 s: At least partitions 1-3 were unavailable', 'ended at 05:01:19']
