@@ -138,6 +138,7 @@ func (ns *nodeStates) hasLogsOfMajority() bool {
 // it reports every downtime that the other nodes report.
 func (ns *nodeStates) findLogGaps(downtimes []Downtime) []Interval {
 	ns.findSkippedTransitions()
+	ns.findUnansweredReturns()
 	for i := range downtimes {
 		ns.requireDowntimeInLogs(&downtimes[i])
 	}
@@ -209,6 +210,25 @@ func (ns *nodeStates) findSkippedTransitions() {
 			writer.logGaps = append(writer.logGaps, Interval{From: previous.Time, To: entry.Time})
 		}
 		last[key] = *entry.Message
+	}
+}
+
+// findUnansweredReturns records a gap at the end of each log whose writer last took a peer for dead,
+// although that peer has since seen the writer alive. Gossip flows both ways, so the writer would have
+// logged the return of the peer.
+func (ns *nodeStates) findUnansweredReturns() {
+	for _, n := range lists.Filter(ns.sortedNodes, func(n *nodeHistory) bool { return n.HasLog }) {
+		last := n.processes[len(n.processes)-1]
+		isDead := make(map[cluster.NodeID]bool)
+		for _, m := range startingBetween(n.messages, last.FirstTime, endOfTime) {
+			if m.Kind == serverlog.PeerDead || m.Kind == serverlog.PeerAlive {
+				isDead[m.Peer.ID] = m.Kind == serverlog.PeerDead
+			}
+		}
+		later := startingBetween(n.peerMessages[serverlog.PeerAlive], last.LastTime+suspectTime, ns.logs.to-timeTolerance)
+		if !last.HasExited && slices.ContainsFunc(later, func(m message) bool { return isDead[m.Process.Node.ID] }) {
+			n.logGaps = append(n.logGaps, Interval{From: last.LastTime})
+		}
 	}
 }
 

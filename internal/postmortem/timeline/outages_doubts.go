@@ -81,6 +81,9 @@ func (pa *partitionAnalyzer) applyDoubts(partition *Partition, disturbances []In
 		spans = append(spans, unknown.within(disturbances)...)
 	}
 	for _, outage := range partition.Outages {
+		if outage.hasOpenEnd() {
+			spans = append(spans, Interval{From: outage.To, To: zeroIfEndless(outage.endsBy)})
+		}
 		// An append counts as successful if no further failure is logged. A log that lacks lines
 		// then proves nothing, however calm the cluster was.
 		retry := Interval{From: outage.To, To: outage.To + timeTolerance}
