@@ -67,8 +67,9 @@ func (cv *clusterView) findDisturbances(trouble []Interval, partitions []Partiti
 	})
 	disturbances := sortAndMerge(append(trouble, restarts...))
 	for i, span := range disturbances {
-		if span.To != 0 {
-			disturbances[i].To += min(max(span.length(), maxRecoveryTime), maxAppendBackoff)
+		disturbances[i].To = span.end() + min(max(span.length(), maxRecoveryTime), maxAppendBackoff)
+		if disturbances[i].To > cv.logs.to {
+			disturbances[i].To = 0
 		}
 	}
 	return sortAndMerge(disturbances)

@@ -26,7 +26,9 @@ const (
 	partialSlack = 12 * serverlog.Second
 	// cutDelay is how long after the start of the longest outage a log is cut.
 	cutDelay = 10 * time.Second
-	forever  = timeline.Time(math.MaxInt64)
+	// minPrintedOutage is the shortest outage whose bounds a report prints, unless it is the worst.
+	minPrintedOutage = 5 * serverlog.Second
+	forever          = timeline.Time(math.MaxInt64)
 )
 
 // With fewer server logs, a timeline knows less, but never contradicts the one of all logs. The log
@@ -147,7 +149,11 @@ func contradictedOutages(one, other *timeline.Timeline) (found []string) {
 
 // exceededBounds describes each outage of whole that outlasts the bounds of its incident in part.
 func exceededBounds(whole, part *timeline.Timeline) (found []string) {
-	for _, i := range lists.Filter(part.Incidents, func(i *timeline.Incident) bool { return i.Impact == timeline.ImpactOutage }) {
+	for rank, i := range part.Incidents {
+		shown := i.Certain()
+		if i.Impact != timeline.ImpactOutage || rank > 0 && shown.Latest-shown.Earliest < minPrintedOutage {
+			continue
+		}
 		latest := cmp.Or(i.Ended.Latest, forever)
 		for _, p := range whole.Partitions {
 			for _, outage := range spansOf(whole, p.ID, false) {
