@@ -71,8 +71,17 @@ func (t *Timeline) describeDoubts(i *Incident) string {
 	if len(doubts) == 0 || i.Began.Earliest > doubts[0].From {
 		return ""
 	}
-	return wording.Capitalize(t.describeGroup(doubts)) + " may already have been unavailable from " +
-		t.describeFailureAt(doubts[0].From)
+	since := t.describeFailureAt(doubts[0].From)
+	isRepeated := func(earlier Downtime) bool {
+		return slices.ContainsFunc(i.logged.causes, func(d Downtime) bool {
+			return d.node == earlier.node && d.Cause == earlier.Cause
+		})
+	}
+	earlier := startingNear(t.logged.downtimes, doubts[0].From)
+	if len(earlier) == len(i.logged.causes) && lists.All(earlier, isRepeated) { // do not tell a cause twice
+		since = t.FormatTime(doubts[0].From)
+	}
+	return wording.Capitalize(t.describeGroup(doubts)) + " may already have been unavailable from " + since
 }
 
 // describeWorstDoubt returns sentences on the result of findWorstDoubt, or "" if that is empty.

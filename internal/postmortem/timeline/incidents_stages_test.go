@@ -126,6 +126,15 @@ func TestIncident_BeginsWithTheDoubtBeforeIt(t *testing.T) {
 	}
 }
 
+func TestIncident_TellsARepeatedCauseOnce(t *testing.T) {
+	tl := stagedTimeline(unavailable(100, 130, 0), downBy(Stopped, 1, 60, 65), downBy(Stopped, 1, 100, 105))
+	tl.Partitions[0].doubts = []Interval{inSeconds(60, 130).interval()}
+	const want = "n1 shut down on request. Partition 0 may already have been unavailable from 00:01:00."
+	if got := summarizeStages(tl).Why; got != want {
+		t.Errorf("Why = %q, want %q", got, want)
+	}
+}
+
 // n4 crashes at 60 s. Partition 0 is in doubt from then on, and fails over from 100 to 103 s.
 func TestIncident_FailoverInADoubt_Decisions(t *testing.T) {
 	for _, row := range []struct {
