@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze/page"
 )
 
-// maxHeadingBytes limits the main heading of an HTML page to what fits on two lines of a desktop
+// maxHeadingBytes is how much of the main heading of an HTML page fits on two lines of a desktop
 // browser, even in a wide fallback font.
 const maxHeadingBytes = 105
 
@@ -14,16 +14,16 @@ const maxHeadingBytes = 105
 // Rest is empty if the whole headline fits in the heading.
 type htmlHeadline struct{ Heading, Rest page.RichText }
 
-// splitHeadline splits a headline so that its heading has at most maxHeadingBytes. Styled spans
-// always stay in the heading, so that the markup does not depend on the length of captured text.
+// splitHeadline splits a headline after a sentence. Styled spans always stay in the heading, so that
+// the markup does not depend on the length of captured text.
 func splitHeadline(headline page.RichText) (split htmlHeadline) {
-	spans := headline.PortableSpans()
-	remaining := headingLength(spans.String())
+	spans, styled := headline.PortableSpans(), 0
 	for i, span := range spans {
 		if span.Style != page.Plain {
-			remaining = max(remaining, len(spans[:i+1].String()))
+			styled = len(spans[:i+1].String())
 		}
 	}
+	remaining := headingLength(spans.String(), styled)
 	for _, span := range spans {
 		head, rest := span, span
 		cut := min(remaining, len(span.Text))
@@ -39,21 +39,14 @@ func splitHeadline(headline page.RichText) (split htmlHeadline) {
 	return split
 }
 
-// headingLength returns the number of bytes of headline that belong in the heading. It prefers to
-// end the heading after a sentence, then after a clause, then after a word. A label such as "Not checked: "
-// says little, so it is the heading only if no later clause fits.
-func headingLength(headline string) int {
-	if len(headline) <= maxHeadingBytes {
-		return len(headline)
-	}
-	const maxLabelBytes = 25
-	for _, end := range []struct {
-		separator string
-		after     int
-	}{{". ", 0}, {"; ", 0}, {": ", maxLabelBytes}, {", ", maxLabelBytes}, {": ", 0}, {" ", 0}} {
-		if i := strings.LastIndex(headline[:maxHeadingBytes], end.separator); i > end.after {
-			return i + len(end.separator)
+// headingLength returns the number of bytes of headline that belong in the heading: as many whole
+// sentences as fit in maxHeadingBytes, but at least one, and at least the given number of bytes.
+func headingLength(headline string, atLeast int) (length int) {
+	for sentence := range strings.SplitAfterSeq(headline, ". ") {
+		if length >= max(atLeast, 1) && length+len(sentence) > maxHeadingBytes {
+			break
 		}
+		length += len(sentence)
 	}
-	return len(headline) // a single word cannot be split
+	return length
 }

@@ -13,10 +13,8 @@ func TestSplitHeadline(t *testing.T) {
 	for _, test := range []struct{ name, explanation, wantHeading string }{
 		{"short", ": N1 is down. N2 is down.", "Outage: N1 is down. N2 is down."},
 		{"after a sentence", ": N1 is down. N2 is down. And, " + long, "Outage: N1 is down. N2 is down. "},
-		{"after a clause", ": a complete check is required, " + long, "Outage: a complete check is required, "},
-		{"after the label", ": " + long, "Outage: "},
-		{"after a word", " " + long, "Outage " + strings.Repeat("word ", 19)},
-		{"one long word", strings.Repeat("ä", 100), "Outage" + strings.Repeat("ä", 100)},
+		{"a long first sentence", ": N1, N2 and " + long + "are down. Start them.", "Outage: N1, N2 and " + long + "are down. "},
+		{"one long sentence", ": N1; N2, " + long, "Outage: N1; N2, " + long},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			label := page.Red.Span("Outage")
