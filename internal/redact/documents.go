@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/tidwall/gjson"
 
@@ -34,13 +33,13 @@ func isJSONFile(file load.File, parsed *evidence.Capture) bool {
 func (r *rewriter) redactEmbeddedDocuments(embedded []*documents.Document) (out []byte) {
 	for _, document := range embedded {
 		content, _ := document.Text() // verification notices a document that is lost
-		out = append(out, padToSizeOf(content, r.redactJSONStream(content))...)
+		out = append(out, r.redactJSONStream(content)...)
 	}
 	return out
 }
 
 // padToSizeOf appends a JSON string to redacted, so that it has the size of original if white space
-// is not counted. The rule metadata-oversize measures that size. Small files are not padded.
+// is not counted. The rule metadata-oversize measures that size. Small documents are not padded.
 func padToSizeOf(original, redacted []byte) []byte {
 	size := evidence.CompactJSONSize(bytes.NewReader(original))
 	lost := int(size-evidence.CompactJSONSize(bytes.NewReader(redacted))) - len(`""`)
@@ -66,10 +65,11 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 		case bytes.IndexByte([]byte(",]}"), rest[0]) >= 0: // punctuation after a damaged row
 			out = append(out, rest[0], '\n')
 			rest = rest[1:]
-		case decoder.Decode(&next) == nil && !isStringOrNumber(next):
-			value := gjson.ParseBytes(rest[:decoder.InputOffset()])
-			out = append(r.redactJSON(out, value, loadAllowlist().fields, denyAll), '\n')
-			rest = rest[decoder.InputOffset():]
+		case outputStartPattern().Match(rest) && decoder.Decode(&next) == nil:
+			end := int(decoder.InputOffset())
+			redacted := append(r.redactJSON(nil, gjson.ParseBytes(rest[:end]), loadAllowlist().fields, denyAll), '\n')
+			end += evidence.PaddingLength(rest[end:]) // the content may be a redacted copy
+			out, rest = append(out, padToSizeOf(rest[:end], redacted)...), rest[end:]
 		case documentStartPattern().Match(rest):
 			out, rest = r.redactDamagedJSON(out, rest)
 		default:
@@ -83,6 +83,10 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 	}
 	return out
 }
+
+// outputStartPattern matches the beginning of any JSON value that Restate prints. Other values are text,
+// such as the start of the prompt "truenas:~$".
+var outputStartPattern = text.LazyRegexp(`^(?:[{[]|null\b)`)
 
 // documentStartPattern matches the beginning of a document or a query result, even if that is cut off,
 // but not a prompt or a timestamp in brackets.
@@ -137,10 +141,6 @@ func skipToNextObject(content []byte) []byte {
 		return content[i:]
 	}
 	return nil
-}
-
-func isStringOrNumber(value json.RawMessage) bool {
-	return strings.IndexByte(`"-0123456789`, value[0]) >= 0
 }
 
 // repairJSON completes the valid prefix of a damaged document. It returns the completed document,

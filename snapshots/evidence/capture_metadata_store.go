@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"bufio"
 	"cmp"
 	"io"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
 )
 
 // A MetadataStore says where a cluster keeps its metadata. The zero value is Restate's replicated
@@ -178,10 +180,10 @@ func (c *Capture) MetadataBucketScheme() string {
 // document's JSON without white space. Schema registries of about 1 MB had a ratio of 0.85 to 0.90
 // (Restate 1.7.12 and 1.8.1).
 //
-// The estimate includes the text between this document and the next one in the file, because
-// redaction pads a file to its original size. Measuring that text requires reading it again. If the
-// document and that text together have fewer than atLeast bytes, StoredSize skips the read and
-// returns an upper bound that includes white space.
+// The estimate includes the padding with which redaction keeps the size of a document, but no other
+// text that follows it. Measuring the padding requires reading the file again. If the document and
+// the text up to the next one have fewer than atLeast bytes, StoredSize skips the read and returns an
+// upper bound.
 func (c *Capture) StoredSize(document *documents.Document, atLeast int64) (size int64, exact bool) {
 	if size, ok := c.sizeInCopiedStore(document); ok {
 		return size, true
@@ -199,11 +201,23 @@ func (c *Capture) StoredSize(document *documents.Document, atLeast int64) (size 
 	if size >= atLeast {
 		if rest, err := document.Source.Open(document.Offset + document.Size); err == nil {
 			defer rest.Close()
-			size = document.CompactSize + CompactJSONSize(io.LimitReader(rest, size-document.Size))
+			following := bufio.NewReader(io.LimitReader(rest, size-document.Size))
+			start, _ := following.Peek(256) // the text may be shorter
+			if size = document.CompactSize; PaddingLength(start) > 0 {
+				size += CompactJSONSize(following)
+			}
 		}
 	}
 	return size * 7 / 8, false
 }
+
+// PaddingLength returns the number of bytes that the padding of a redacted document takes at the start
+// of following, the text after that document, or 0 if there is none.
+func PaddingLength(following []byte) int { return len(paddingPattern().Find(following)) }
+
+// paddingPattern matches a JSON string of the letter x. In copies by restate-lint 0.20.0 and earlier,
+// it follows the word "text" if the original had a prompt there.
+var paddingPattern = text.LazyRegexp(`^(?:\s|text\n)*"x+(?:"|$)`)
 
 // sizeInCopiedStore returns the size in bytes that the document has in a captured copy of the
 // metadata store. ok is false if no copy contains this version of the document.

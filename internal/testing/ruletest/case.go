@@ -154,23 +154,22 @@ func raftDirectory(t *testing.T, dir string, lines []string) fstest.MapFS {
 	return server.Files(dir)
 }
 
-// paddingOf returns as many bytes as size specifies: letters for "8 MiB", and spaces for "8 MiB of
-// spaces". It returns nil for an empty size.
+// paddingOf returns as many bytes as size specifies: the padding of a redacted document for "8 MiB",
+// and spaces for "8 MiB of spaces". It returns nil for an empty size.
 func paddingOf(t *testing.T, size string) []byte {
 	t.Helper()
 	if size == "" {
 		return nil
 	}
-	filler := "x"
-	if rest, ok := strings.CutSuffix(size, " of spaces"); ok {
-		size = rest
-		filler = " "
-	}
+	size, isBlank := strings.CutSuffix(size, " of spaces")
 	n, err := strconv.Atoi(strings.TrimSuffix(size, " MiB"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return bytes.Repeat([]byte(filler), n<<20)
+	if isBlank {
+		return bytes.Repeat([]byte(" "), n<<20)
+	}
+	return strconv.AppendQuote(nil, strings.Repeat("x", n<<20-len(`""`)))
 }
 
 // updateWant sets the want file in the test case's archive to the lines in found.
