@@ -18,6 +18,8 @@ func (s surrounding) around(document string) string {
 	return s.before + s.margin + strings.ReplaceAll(strings.TrimSpace(document), "\n", "\n"+s.margin) + "\n" + s.after
 }
 
+const debianPrompt = "\x1b[?2004h\x1b]0;me@acme: ~\a\x1b[01;32mme@acme\x1b[00m:\x1b[01;34m~\x1b[00m$ "
+
 var surroundings = map[string]surrounding{
 	"kubectl run": {after: "pod \"acme\" deleted\n"},
 	"ssh":         {before: "Welcome to acme\r\n", after: "logout\r\nConnection to acme closed.\r\n"},
@@ -28,6 +30,9 @@ var surroundings = map[string]surrounding{
 	"script":                  {before: "Script started on acme\n", after: "Script done on acme [COMMAND_EXIT_CODE=\"0\"]\n"},
 	"prompt":                  {after: "me@acme:~$ "},
 	"prompt in brackets":      {after: "[me@acme ~]$ "},
+	"Debian's prompt":         {before: debianPrompt + "restatectl metadata get\r\n", after: debianPrompt},
+	"prompt that reads true":  {after: "truenas-acme:~$ "},
+	"prompt that reads null":  {after: "nullacme:~$ "},
 	"prompt with a time":      {after: "[12:00:01] acme $ exit\n"},
 	"command and prompt":      {before: "[me@acme ~]$ restatectl metadata get\n", after: "[me@acme ~]$ "},
 	"prompt on the same line": {before: "me@acme:~$ "},
@@ -38,6 +43,7 @@ var surroundings = map[string]surrounding{
 	"error without a known word": {after: "Killed\n", hasError: true},
 	"error in brackets":          {after: "[ERROR] acme\n", hasError: true},
 	"error behind a prompt":      {after: "[me@acme ~]$ Error: refused\n", hasError: true},
+	"error behind Debian's":      {after: debianPrompt + "Error: refused\n", hasError: true},
 	"error after a closing line": {before: "acme\n", after: "pod \"acme\" deleted\nError: refused\n", hasError: true},
 }
 

@@ -29,6 +29,7 @@ var commandPattern = text.LazyRegexp(`^ *(?:[a-z./~][^\s:]*(?: |$)|[A-Z_]+=)`)
 // closing line of a known tool, or "" if there is none. A bare number does not count as JSON, because it
 // may be an exit code. The line has no colors, and is cut at 1 KiB.
 func FirstStrayLine(output []byte) string {
+	output = text.StripColors(output) // Mask would put spaces in their place, and so break up a prompt
 	if masked := pasted.Mask(output); masked != nil {
 		output = masked
 	}

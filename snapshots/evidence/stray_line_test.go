@@ -7,11 +7,13 @@ import (
 )
 
 func TestFirstStrayLine(t *testing.T) {
+	const debianPrompt = "\x1b[?2004h\x1b]0;ops@box: ~\a\x1b[01;32mops@box\x1b[00m:\x1b[01;34m~\x1b[00m$ "
 	for name, test := range map[string]struct{ output, want string }{
 		"nothing":            {"\r\n\x1b[0m\n", ""},
 		"JSON":               {"{\n\"error\": \"failed\"}\n[\n1\n] null {}\n", ""},
 		"prompts":            {"me@n1:~$ exit\n[me@n1 ~]$ \nbash-5.1#", ""},
 		"other shells":       {"/ # \n# \nme@mac ~ % exit\n(venv) me@h:~$ \nI have no name!@n1:/$ \nPS C:\\a> \nC:\\a>", ""},
+		"Debian's prompt":    {debianPrompt + "exit\r\n" + debianPrompt, ""},
 		"summary of a query": {"3 rows. Query took 9ms\n", ""},
 		"end of ssh":         {"logout\r\nConnection to n1 closed.\r\nShared connection to n1 closed.\r\n", ""},
 		"end of kubectl run": {`pod "failed-export" deleted from default namespace`, ""},
@@ -24,6 +26,7 @@ func TestFirstStrayLine(t *testing.T) {
 		"after JSON":           {`{"level":"warn"}` + "\nno leader\n", "no leader"},
 		"after a prompt":       {"$ restatectl metadata get\nno leader\n", "no leader"},
 		"behind a prompt":      {"root@h:~# Error: refused\n", "root@h:~# Error: refused"},
+		"behind Debian's":      {debianPrompt + "Error: refused\n", "ops@box:~$ Error: refused"},
 		"shell behind prompt":  {"$ sh: restatectl: not found\n", "$ sh: restatectl: not found"},
 		"HTML":                 {"<html>502</html>\n", "<html>502</html>"},
 		"percentage":           {"Error: the disk is at 100%\n", "Error: the disk is at 100%"},

@@ -8,8 +8,9 @@ import (
 // escapeSpellings are the escape character, and how terminals and log collectors spell it.
 var escapeSpellings = []string{"\x1b", "^[", `\u001b`, `\u001B`, `\x1b`, `\033`, "#033"}
 
-// Colors yields the start and the end index of each terminal color code in output. It does not read
-// output before the end of the code that it has yielded last.
+// Colors yields the start and the end index of each terminal color code in output, and of each code
+// that sets the title of the window, as Debian's prompt does. It does not read output before the end of
+// the code that it has yielded last.
 func Colors(output []byte) iter.Seq2[int, int] {
 	return func(yield func(start, end int) bool) {
 		if bytes.IndexByte(output, '[') < 0 && bytes.IndexByte(output, '\x1b') < 0 {
@@ -17,7 +18,7 @@ func Colors(output []byte) iter.Seq2[int, int] {
 		}
 		done := 0
 		for at, c := range output {
-			if c != '[' && c != '(' || at < done {
+			if c != '[' && c != '(' && c != ']' || at < done {
 				continue
 			}
 			before, isEscaped := cutEscape(output[done:at])
@@ -47,6 +48,12 @@ func cutEscape(text []byte) (before []byte, found bool) {
 // 0 if there is none. Pasted text may have lost the escape character, so a code such as "[31m"
 // counts without it.
 func colorLength(text []byte, isEscaped bool) int {
+	if text[0] == ']' {
+		if !isEscaped {
+			return 0
+		}
+		return len(titlePattern().Find(text[:min(len(text), maxTitleBytes)]))
+	}
 	end := len(text) - len(bytes.TrimLeft(text[1:], "0123456789;?"))
 	if end == len(text) {
 		return 0
@@ -60,6 +67,11 @@ func colorLength(text []byte, isEscaped bool) int {
 	}
 	return 0
 }
+
+// titlePattern matches an operating system command of a terminal without its first escape character.
+var titlePattern = LazyRegexp(`^\]\d+;[^\a\x1b\n]*(?:\a|\x1b\\)`)
+
+const maxTitleBytes = 1 << 10
 
 // StripColors returns a copy of output without terminal color codes.
 func StripColors(output []byte) []byte { return AppendWithoutColors(nil, output) }
