@@ -3,11 +3,10 @@ package load
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"io/fs"
-	"maps"
 	"path"
-	"slices"
 	"strings"
 
 	"restate-lint/snapshots/archives"
@@ -228,17 +227,27 @@ func isFailedOutput(name string, head []byte) bool {
 }
 
 // isDataInJSON reports whether content is one JSON value that cannot be an error message: it is too
-// long for a plain one, and has no top-level field for a stack trace or the error output of a command.
-// JSON lines do not count, because etcdctl logs its retries in that form.
+// long for a plain one, and has no field for an error, a stack trace or the error output of a command.
+// A field "message" counts only at the top level, because each condition in Kubernetes has one. JSON
+// lines do not count, because etcdctl logs its retries in that form.
 func isDataInJSON(content []byte) bool {
 	const maxErrorSize = 2 << 10
-	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(content, &fields) // an array has no fields
-	hasError := slices.ContainsFunc(slices.Collect(maps.Keys(fields)), errorFieldPattern().MatchString)
-	return len(content) > maxErrorSize && !hasError && json.Valid(content)
+	if len(content) <= maxErrorSize || !json.Valid(content) {
+		return false
+	}
+	decoder := jsontext.NewDecoder(bytes.NewReader(content), json.DefaultOptionsV1())
+	for token, err := decoder.ReadToken(); err == nil; token, err = decoder.ReadToken() {
+		depth := decoder.StackDepth()
+		if kind, count := decoder.StackIndex(depth); kind == '{' && count%2 == 1 { // the token is a key
+			if key := token.String(); errorFieldPattern().MatchString(key) || depth == 1 && strings.EqualFold(key, "message") {
+				return false
+			}
+		}
+	}
+	return true
 }
 
-var errorFieldPattern = text.LazyRegexp(`(?i)error|stderr|exception|trace$|^(?:message|msg)$`)
+var errorFieldPattern = text.LazyRegexp(`(?i)error|stderr|exception|trace$|^msg$`)
 
 // prosePattern matches the beginning of prose, colored text or HTML. Neither a comment in JSON nor the
 // markup of a template begins in this way.
