@@ -97,8 +97,8 @@ const (
 // textFault returns why no text can be read from content, whatever it says, or "".
 func textFault(content []byte) string {
 	switch {
-	case isUnmarkedUTF16(content[:min(len(content), 64)]):
-		return reasonUnmarkedUTF16
+	case IsUnmarkedUTF16(content[:min(len(content), 64)]):
+		return ReasonUnmarkedUTF16
 	case bytes.IndexByte(content, 0) >= 0:
 		return reasonNUL
 	case bytes.HasPrefix(content, []byte(`{\rtf`)):
