@@ -51,7 +51,7 @@ func TestCheck_FindsFailedExportInsideLongJSON(t *testing.T) {
 func TestCheck_OversizeCountsOnlyTheDocument(t *testing.T) {
 	const dynamoDB = "[metadata-client]\ntype = 'dynamo-db'\ntable = 'metadata'\n" // with a limit of 400 KiB
 	nodes, small := exampleDocuments(t)
-	cluster := testcluster.Cluster{Logs: 24, Segments: 150}
+	cluster := testcluster.Cluster{Logs: 24, Segments: 200}
 	large, largeNodes := string(cluster.LogsConfig()), string(cluster.NodesConfig())
 	jobLog := "$ make test\n" + strings.Repeat("test orders::checkout ... ok\n", 25_000)
 	for name, test := range map[string]struct {

@@ -12,6 +12,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"restate-lint/snapshots/text"
@@ -38,14 +39,36 @@ type memberNode struct {
 	mode     fs.FileMode
 	children map[string]*memberNode // keyed by base name; nil unless a directory
 	content
+	// refusal is set if the member exceeds a limit. A reader then gets this error after the content, so
+	// that the member does not pass for a truncated file.
+	refusal error
 }
 
 func (n *memberNode) Name() string       { return path.Base(n.name) }
-func (n *memberNode) Size() int64        { return n.size }
 func (n *memberNode) Mode() fs.FileMode  { return n.mode | 0o444 }
 func (n *memberNode) IsDir() bool        { return n.mode.IsDir() }
 func (n *memberNode) ModTime() time.Time { return time.Time{} }
 func (n *memberNode) Sys() any           { return nil }
+
+// Size counts one more byte for a member that exceeds a limit, so that every reader reaches the error.
+func (n *memberNode) Size() int64 {
+	if n.refusal != nil {
+		return n.size + 1
+	}
+	return n.size
+}
+
+// ReadAt implements io.ReaderAt for a member that exceeds a limit.
+func (n *memberNode) ReadAt(p []byte, offset int64) (count int, err error) {
+	kept := io.ReaderAt(bytes.NewReader(n.memory))
+	if n.file != nil {
+		kept = io.NewSectionReader(n.file, n.offset, n.size)
+	}
+	if count, err = kept.ReadAt(p, offset); errors.Is(err, io.EOF) {
+		err = n.refusal
+	}
+	return count, err
+}
 
 // openArchive reads the named archive file of fsys in one pass, and indexes its members. Members
 // that cannot be read directly from the file later are copied into the given storage. openArchive
@@ -56,8 +79,10 @@ func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget,
 	if kind.container == tarContainer && kind.compression == "" {
 		a.whole = kept.loadIfSmall(text.NewSource(fsys, name))
 	}
+	room := kept.roomWithoutFile()
+	fitsInMemory := sync.OnceValue(func() bool { return !a.expandsBeyond(kind, room) })
 	err := a.walkMembers(kind, func(header memberHeader, body io.Reader) error {
-		return a.readMember(header, body, kept)
+		return a.readMember(header, body, func(body io.Reader) (content, error) { return kept.add(body, fitsInMemory) })
 	})
 	if errors.Is(err, errTooManyMembers) { // checking the first files would delay the refusal by minutes
 		clear(a.nodes["."].children)
@@ -73,6 +98,22 @@ func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget,
 	return a
 }
 
+// expandsBeyond reports whether the members of the archive have more than limit bytes in all. It keeps
+// none of them, and does not use up the budget.
+func (a *archive) expandsBeyond(kind format, limit int64) bool {
+	probe := &archive{fsys: a.fsys, path: a.path, budget: newBudget(limit)}
+	err := probe.walkMembers(kind, func(header memberHeader, body io.Reader) error {
+		if header.isOnlyMember() {
+			header.size, _ = io.CopyN(io.Discard, body, limit+1) // the pass that keeps it reports damage
+		}
+		if limit -= header.size; limit < 0 {
+			return errNoRoom
+		}
+		return nil
+	})
+	return errors.Is(err, errNoRoom)
+}
+
 // openFile opens the archive file itself.
 func (a *archive) openFile() (fs.File, error) {
 	if a.whole != nil {
@@ -81,22 +122,25 @@ func (a *archive) openFile() (fs.File, error) {
 	return a.fsys.Open(a.path)
 }
 
-// readMember adds the member with the given header and body to the archive. It returns an
-// error if no further member can be read.
-func (a *archive) readMember(header memberHeader, body io.Reader, kept *storage) error {
+// readMember adds the member with the given header and body to the archive, and stores it with keep if
+// it needs a copy. It returns an error if no further member can be read.
+func (a *archive) readMember(header memberHeader, body io.Reader, keep func(io.Reader) (content, error)) error {
 	node := &memberNode{mode: header.mode, content: content{offset: header.offset, size: header.size}}
 	var damage error
 	needsCopy := header.mode.IsRegular() && header.linkTarget == "" && header.offset == 0
 	if needsCopy {
-		node.content, damage = kept.add(body)
+		node.content, damage = keep(body)
 		if damage == nil && node.size < header.size {
 			damage = io.ErrUnexpectedEOF
 		}
 	}
+	if errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
+		node.refusal = damage
+	}
 	if err := a.addMember(header, node, damage); err != nil {
 		return err
 	}
-	if header.isOnlyMember() || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
+	if header.isOnlyMember() || node.refusal != nil {
 		return damage
 	}
 	return nil // zip members are independent; a damaged tar fails again on the next header
@@ -204,6 +248,8 @@ func (a *archive) Open(name string) (fs.File, error) {
 	}
 	node := a.nodes[name]
 	switch {
+	case node.refusal != nil:
+		return sectionFile{io.NewSectionReader(node, 0, node.Size()), nil, node}, nil
 	case node.memory != nil:
 		return memFile{bytes.NewReader(node.memory), node.memory, node}, nil
 	case node.file != nil:

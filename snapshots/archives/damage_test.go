@@ -271,8 +271,8 @@ func TestFS_ReadsSparseFiles(t *testing.T) {
 					checkFiles(t, files, fileMap{"x/hole": whole})
 					return
 				}
-				if got := len(files["x/huge"]); got > 3<<20 {
-					t.Errorf("read %d bytes of the huge file, want at most 3 MiB", got)
+				if got, isRead := files["x/huge"]; isRead {
+					t.Errorf("read %d bytes of the huge file, want a refusal", len(got))
 				}
 				want := " of 10737418244 bytes can be read: " + errSizeLimit.Error()
 				if got := formatReadErrors(tree); !strings.Contains(got, want) {
@@ -439,8 +439,8 @@ func TestFS_RejectsBombWithHugeWindow(t *testing.T) {
 	}
 	packed := makeZstd(t, make([]byte, 2*baseSizeLimit), zstd.WithWindowSize(64<<20))
 	tree := newTestFS(map[string][]byte{"x": packed})
-	if got := readAllFiles(t, tree)["x"]; int64(len(got)) > sizeLimit(int64(len(packed)))+1 {
-		t.Errorf("read %d bytes, want no more than the budget", len(got))
+	if got, isRead := readAllFiles(t, tree)["x"]; isRead {
+		t.Errorf("read %d bytes, want a refusal", len(got))
 	}
 	want := "x: " + errSizeLimit.Error()
 	if got := formatReadErrors(tree); got != want {

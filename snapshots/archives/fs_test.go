@@ -125,7 +125,7 @@ func newTestFS(content map[string][]byte) *FS {
 	return NewFS(base)
 }
 
-// readAllFiles returns the content of every regular file in tree.
+// readAllFiles returns the content of every regular file in tree that does not exceed a limit.
 func readAllFiles(t testing.TB, tree *FS) fileMap {
 	t.Helper()
 	found := make(fileMap)
@@ -135,7 +135,9 @@ func readAllFiles(t testing.TB, tree *FS) fileMap {
 		}
 		if entry.Type().IsRegular() {
 			text, err := fs.ReadFile(tree, name)
-			if err != nil {
+			if errors.Is(err, errSizeLimit) || errors.Is(err, errNoRoom) {
+				return nil
+			} else if err != nil {
 				return err
 			}
 			found[name] = string(text)

@@ -52,8 +52,9 @@ type content struct {
 var memberBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // add reads source to its end, and stores the bytes. After an error, the result contains the bytes
-// that were read until then.
-func (s *storage) add(source io.Reader) (content, error) {
+// that were read until then. If there is no temporary file, add asks fitsInMemory about the whole
+// archive, so that it does not fill the memory before it refuses.
+func (s *storage) add(source io.Reader, fitsInMemory func() bool) (content, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	buffer := memberBuffers.Get().(*bytes.Buffer)
@@ -70,13 +71,18 @@ func (s *storage) add(source io.Reader) (content, error) {
 	if s.file != nil {
 		return s.appendToFile(buffer, source)
 	}
-	// A buffer that doubles, and its copy, would take five times the limit.
-	limit := max(maxMemoryWithoutFile-s.memoryBytes, 0)
-	kept, err := io.ReadAll(io.MultiReader(buffer, io.LimitReader(source, limit+1-int64(buffer.Len()))))
-	if err == nil && int64(len(kept)) > limit {
-		err = noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", safefile.StripPath(s.fileErr)))
+	if !fitsInMemory() {
+		return content{}, noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", safefile.StripPath(s.fileErr)))
 	}
+	kept, err := io.ReadAll(io.MultiReader(buffer, source)) // a buffer that doubles would take twice as much
 	return s.keepInMemory(kept), err
+}
+
+// roomWithoutFile returns the bytes that s can still keep if it has no temporary file.
+func (s *storage) roomWithoutFile() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maxMemoryWithoutFile - s.memoryBytes
 }
 
 // loadIfSmall reads a whole uncompressed tar archive into memory, which saves several system calls

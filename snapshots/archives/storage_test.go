@@ -196,7 +196,7 @@ func TestStorage_WorksWithoutTemporaryDirectory(t *testing.T) {
 func TestStorage_KeepsBytesBeforeReadError(t *testing.T) {
 	for _, size := range []int{10, maxSmallMemberBytes + 10} {
 		failing := io.MultiReader(bytes.NewReader(make([]byte, size)), iotest.ErrReader(io.ErrUnexpectedEOF))
-		stored, err := new(storage).add(failing)
+		stored, err := new(storage).add(failing, nil)
 		if !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("add(%d bytes) error = %v, want %v", size, err, io.ErrUnexpectedEOF)
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 // locate resolves a path argument to the location of a directory or a file. An archive counts as a
-// directory, and the path may continue inside it. Standard input and pipes are buffered in memory.
+// directory, and the path may continue inside it. Standard input and pipes are buffered.
 func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
 		in, err := readStream(stdinName, f.stdin, maxStdinSize)

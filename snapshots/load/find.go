@@ -22,8 +22,8 @@ import (
 
 // A Loader holds the options for finding and reading captures. The zero value is ready to use.
 type Loader struct {
-	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered in
-	// memory. "-" can be used only once, and has no special meaning if Stdin is nil.
+	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered.
+	// "-" can be used only once, and has no special meaning if Stdin is nil.
 	Stdin io.Reader
 	// Progress, if not nil, counts the bytes that are read from disk, both during the search and later
 	// through CaptureRef.FS.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -13,50 +14,71 @@ import (
 	"restate-lint/snapshots/base/safefile"
 )
 
-// maxStdinSize is the maximum number of bytes that are buffered from standard input or from a pipe.
-const maxStdinSize = 1 << 30
+// Limits on the bytes that are buffered from standard input or from a pipe.
+const (
+	maxStdinSize = 1 << 30
+	// maxStdinWithoutFile applies instead if no temporary file can be created.
+	maxStdinWithoutFile = 256 << 20
+)
 
-// streamChunkSize is the size in bytes of the pieces in which a stream is buffered. One growing
-// buffer would need more than twice the memory.
+// streamChunkSize is the size in bytes of the pieces in which a stream is buffered in memory. One
+// growing buffer would need more than twice as much. A longer stream goes to a temporary file.
 const streamChunkSize = 16 << 20
 
 // A streamFS is a file system with one file, which holds the buffered content of standard input or
 // of a pipe, so that it can be read repeatedly.
 type streamFS struct {
-	name   string
-	chunks [][]byte // at least one; all but the last have streamChunkSize bytes
-	size   int64
+	name string
+	// content is either chunks or a temporary file, which is freed with its last reference.
+	content io.ReaderAt
+	size    int64
 }
 
 // readStream reads the stream to its end, and returns a file system that contains the data as a
 // file with the given name. It returns an error if the stream is longer than limit bytes.
 func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
-	in = io.LimitReader(in, limit+1)
-	chunk, err := io.ReadAll(io.LimitReader(in, streamChunkSize))
-	s := &streamFS{name, [][]byte{chunk}, int64(len(chunk))}
-	for err == nil && len(chunk) == streamChunkSize {
-		chunk = make([]byte, streamChunkSize)
-		n, readErr := io.ReadFull(in, chunk)
-		if !errors.Is(readErr, io.EOF) && !errors.Is(readErr, io.ErrUnexpectedEOF) {
-			err = readErr
+	first, err := io.ReadAll(io.LimitReader(in, min(limit+1, streamChunkSize)))
+	s := &streamFS{name, chunks{first}, int64(len(first))}
+	if err == nil && len(first) == streamChunkSize {
+		if file, fileErr := archives.CreateTemporaryFile(); fileErr == nil {
+			s.content = file
+			s.size, err = io.Copy(file, io.LimitReader(io.MultiReader(bytes.NewReader(first), in), limit+1))
+		} else {
+			limit = min(limit, maxStdinWithoutFile)
+			s.content, s.size, err = readChunks(first, io.LimitReader(in, limit+1-s.size))
 		}
-		chunk = chunk[:n]
-		s.chunks, s.size = append(s.chunks, chunk), s.size+int64(n)
 	}
 	if err == nil && s.size > limit {
-		err = fmt.Errorf("%w: save the input to a file and pass its path", safefile.TooLargeError(limit))
+		err = safefile.TooLargeError(limit)
+	}
+	if err != nil && s.size > 0 {
+		err = fmt.Errorf("%w: save the input to a file and pass its path", err)
 	}
 	return s, err
 }
 
-// ReadAt implements io.ReaderAt.
-func (s *streamFS) ReadAt(p []byte, offset int64) (n int, err error) {
+// chunks holds a stream in at least one piece. All but the last have streamChunkSize bytes.
+type chunks [][]byte
+
+// readChunks returns the whole first chunk followed by the content of rest, and their total size.
+func readChunks(first []byte, rest io.Reader) (all chunks, size int64, err error) {
+	for all, size = (chunks{first}), streamChunkSize; err == nil; {
+		chunk := make([]byte, streamChunkSize)
+		var n int
+		n, err = io.ReadFull(rest, chunk)
+		all, size = append(all, chunk[:n]), size+int64(n)
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = nil
+	}
+	return all, size, err
+}
+
+// ReadAt implements io.ReaderAt. The caller must not read beyond the end.
+func (c chunks) ReadAt(p []byte, offset int64) (n int, err error) {
 	for n < len(p) {
 		at := offset + int64(n)
-		if at >= s.size {
-			return n, io.EOF
-		}
-		n += copy(p[n:], s.chunks[at/streamChunkSize][at%streamChunkSize:])
+		n += copy(p[n:], c[at/streamChunkSize][at%streamChunkSize:])
 	}
 	return n, nil
 }
@@ -83,8 +105,8 @@ func (s *streamFS) Open(name string) (fs.File, error) {
 	if name != s.name {
 		return nil, fs.ErrNotExist
 	}
-	if len(s.chunks) == 1 {
-		return archives.NewMemFile(name, s.chunks[0]), nil
+	if inMemory, _ := s.content.(chunks); len(inMemory) == 1 {
+		return archives.NewMemFile(name, inMemory[0]), nil
 	}
-	return archives.NewSectionFile(name, s, s.size), nil
+	return archives.NewSectionFile(name, s.content, s.size), nil
 }

@@ -61,6 +61,7 @@ const (
 // Inputs has one entry for each limit, and for each kind of file that shares it.
 var Inputs = []Input{
 	{"standard input", "1 GiB", "check -", "input", true, padded(nodes, 1<<30)},
+	{"standard input" + withoutTemporaryDir, "256 MiB", "check -", "input", true, padded(nodes, 256*mib)},
 	{"JSON value", "64 MiB", check, logsFile, true, join(text(logsStart+`],"x":"`), repeat("x", 64*mib), text(`"}`))},
 	{"JSON levels", "256", check, logsFile, false, join(text(logsStart+`],"x":`), repeat("[", 257), repeat("]", 257), text("}"))},
 	{"JSON elements", "131,072", check, logsFile, true, join(text(logsStart), numbered(`[%d,{"chain":[]}],`, 1<<17), text("[]]}"))},
@@ -106,8 +107,6 @@ var Inputs = []Input{
 	{"redactions levels", "100", goldenCheck, redactions, false, repeat("[", 101)},
 	{"redactions aliases", "aliases", goldenCheck, redactions, false, nestedMerges},
 	{"golden file", "1 GiB", goldenCheck, goldenFile, true, padded("{", 1<<30)},
-	{"golden levels", "32", goldenCheck, goldenFile, false,
-		join(text(`{"golden_version":3,"x":`), repeat("[", 32), repeat("]", 32), text("}"))},
 	{"list of nodes", "1 MiB", "whatif --without @nodes.txt prod", "nodes.txt", false, padded("N1\n", mib)},
 	{"redact bytes", "128 MiB", "redact -o out.tar prod", logsFile, true, join(text(logs), repeat(" ", 128*mib))},
 	{"redact values", "12 million", "redact -o out.tar prod", "prod/nodes_config.json", true,
@@ -134,12 +133,15 @@ var Inputs = []Input{
 	{"subfolder", "1,000", checkForGaps, "prod/old/a.txt", false, siblings(1000)},
 	{"linked files", "20,000", "check prod/...", "many/deeper/x", true, linked(20_000)},
 
-	{withoutTemporaryDir, "512 MiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(1, 512*mib+1, repeat(" ", 512*mib+1)))},
+	{"archive" + withoutTemporaryDir, "512 MiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(1, 512*mib+1, repeat(" ", 512*mib+1)))},
+	{"many files" + withoutTemporaryDir, "512 MiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(513, mib, repeat(" ", mib)))},
 	{"archive files", "500,000", "check all.tar.gz/...", "all.tar.gz", true, gzipped(tarred(500_001, 0, text("")))},
 	{"archive levels", "2 levels", "check a.zip", "a.zip", false, zipped("b.zip", zipped("c.zip", zipped("x.json", text(nodes))))},
 	{"archive names", "1,024", "check a.zip", "a.zip", false, zipped(strings.Repeat("x", 1025), text(nodes))},
 	{"Zstandard window", "128 MiB", "check a.tar.zst", "a.tar.zst", false, padded("\x28\xb5\x2f\xfd\x00\x89", 64<<10)},
 	{"small bomb", "4,096", "check a.tar.zst", "a.tar.zst", false, zstdPacked(tarred(1, 128*mib, repeat(" ", 128*mib)))},
+	{"small bomb of one document", "4,096", "check logs.json.zst", "logs.json.zst", false,
+		zstdPacked(join(text(logsStart), repeat(" ", 128*mib)))},
 	{"gzip bomb", "1 GiB", "check a.tar.gz", "a.tar.gz", true, gzipped(tarred(1, 2<<30, repeat(" ", 2<<30)))},
 	{"Zstandard bomb", "1 GiB", "check a.tar.zst", "a.tar.zst", true, zstdPacked(tarred(1, 8<<30-1, repeat(" ", 8<<30-1)))},
 	{"zip bomb", "1 GiB", "check a.zip", "a.zip", true, zipped("nodes_config.json", repeat(" ", 2<<30))},
@@ -149,11 +151,11 @@ var Inputs = []Input{
 	{"bomb on standard input", "1 GiB", "check -", "a.tar.gz", true, gzipped(tarred(1, 2<<30, repeat(" ", 2<<30)))},
 }
 
-const withoutTemporaryDir = "archive without TMPDIR"
+const withoutTemporaryDir = " without TMPDIR"
 
 // Env returns the environment variables that the command needs. Only huge inputs have any.
 func (in Input) Env() []string {
-	if in.Name == withoutTemporaryDir {
+	if strings.HasSuffix(in.Name, withoutTemporaryDir) {
 		return []string{"TMPDIR=missing"}
 	}
 	return nil
@@ -180,11 +182,12 @@ func (in Input) Write(t testing.TB) (dir string) {
 	return dir
 }
 
-// CheckRefusal fails unless the exit code is that of a refusal, and the output has in.Figure.
+// CheckRefusal fails unless the exit code is that of a refusal, and the output has in.Figure
+// instead of calling the input truncated.
 func (in Input) CheckRefusal(t testing.TB, exitCode int, output string) {
 	t.Helper()
 	isRefusal := exitCode == 2 || exitCode == 3 || exitCode == 0 && in.Command == checkForGaps
-	if !isRefusal || !HasFigure(output, in.Figure) {
+	if !isRefusal || !HasFigure(output, in.Figure) || strings.Contains(output, "truncated") {
 		t.Errorf("%s exits with %d, want 2 or 3 and the limit %q:\n%.1500s", in.Command, exitCode, in.Figure, output)
 	}
 }

@@ -124,18 +124,17 @@ func isBilrostEnvelope(data []byte) bool {
 	return len(data) > 0 && data[0] >= 1 && data[0] <= maxCodecID
 }
 
-// Read decodes a file with the given encoding. The caller must set the Key of the result. Version
+// Read decodes a file with the given encoding and size in bytes. The caller must set the Key of the result. Version
 // is 0 for a RawValue, and Payload is nil for a Tombstone.
-func Read(encoding Encoding, r io.Reader) (stores.Value, error) {
-	value := stores.Value{}
-	body, err := io.ReadAll(io.LimitReader(r, maxObjectBytes+1))
-	switch {
-	case err != nil:
-		return value, err
-	case len(body) > maxObjectBytes:
+func Read(encoding Encoding, r io.Reader, size int64) (value stores.Value, err error) {
+	if size > maxObjectBytes {
 		return value, text.Unsupportedf("larger than restate-lint's limit of %d MiB", maxObjectBytes>>20)
-	case len(body) == 0:
+	} else if size == 0 {
 		return value, errors.New("empty")
+	}
+	body := make([]byte, size)
+	if _, err := io.ReadFull(r, body); err != nil {
+		return value, err
 	}
 	switch encoding {
 	case CBOR:

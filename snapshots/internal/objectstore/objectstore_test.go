@@ -83,7 +83,7 @@ func readObject(t *testing.T, file string, encoding Encoding, body []byte) store
 	if got := DetectEncoding(file, sniffPrefix(body), int64(len(body))); got != encoding {
 		t.Fatalf("DetectEncoding(%s) = %v, want %v", file, got, encoding)
 	}
-	v, err := Read(encoding, bytes.NewReader(body))
+	v, err := readBytes(encoding, body)
 	if err != nil {
 		t.Fatalf("Read(%v) failed: %v", encoding, err)
 	}
@@ -149,7 +149,7 @@ func TestRead_RejectsTruncatedObjects(t *testing.T) {
 			older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)
 			for encoding, object := range map[Encoding][]byte{Bilrost: body, CBOR: older} {
 				for n := 1; n < len(object); n++ {
-					if got, err := Read(encoding, bytes.NewReader(object[:n])); err == nil {
+					if got, err := readBytes(encoding, object[:n]); err == nil {
 						t.Fatalf("Read(%v, first %d bytes) = %v, want an error", encoding, n, got)
 					}
 				}
@@ -162,7 +162,7 @@ func TestRead_CBORRoundTrip(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		version := rapid.Uint32().Draw(t, "version")
 		payload := rapid.SliceOf(rapid.Byte()).Draw(t, "payload")
-		v, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt"))))
+		v, err := readBytes(CBOR, encodeCBORObject("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt")))
 		if err != nil {
 			t.Fatalf("Read() failed: %v", err)
 		}
@@ -186,7 +186,7 @@ func TestRead_RejectsUnsupportedCBOR(t *testing.T) {
 		"deeply nested":      {object: slices.Concat(head, bytes.Repeat([]byte{0x81}, 1000))},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Read(CBOR, bytes.NewReader(test.object))
+			_, err := readBytes(CBOR, test.object)
 			if err == nil {
 				t.Fatal("Read() succeeded, want an error")
 			}
@@ -248,7 +248,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(key, body)
 		f.Add(key, body[:len(body)/2])
 		f.Add(key, flipMiddleBit(body))
-		v, err := Read(Bilrost, bytes.NewReader(body))
+		v, err := readBytes(Bilrost, body)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -257,7 +257,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, file string, body []byte) {
 		for _, encoding := range []Encoding{DetectEncoding(file, sniffPrefix(body), int64(len(body))), CBOR, Bilrost, RawValue} {
-			v, err := Read(encoding, bytes.NewReader(body))
+			v, err := readBytes(encoding, body)
 			if err != nil {
 				continue
 			}
@@ -269,4 +269,8 @@ func FuzzRead(f *testing.F) {
 			}
 		}
 	})
+}
+
+func readBytes(encoding Encoding, object []byte) (stores.Value, error) {
+	return Read(encoding, bytes.NewReader(object), int64(len(object)))
 }

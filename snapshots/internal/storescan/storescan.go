@@ -261,7 +261,7 @@ func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.
 		store.Format = wording.Join(r.encodings[store], " and ")
 	}
 	store.Size += size
-	value, err := objectstore.Read(encoding, body)
+	value, err := objectstore.Read(encoding, body, size)
 	value.Key = objectstore.KeyFromFileName(name)
 	if value.Key == "" { // the key is inferred from the content later
 		value.File = name
