@@ -17,6 +17,8 @@ jobs:
         step: [sweeps, properties, fuzzing, benchmarks, tables, upgrades, faults, absences, guide, repository, capture, scenarios]
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # the benchmarks build the previous release
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod

@@ -39,19 +39,17 @@ func BenchmarkLongChains(b *testing.B) {
 		name      string
 		arguments []string
 		capture   string
-		maxTime   float64
 	}{
-		{"check", []string{"check"}, export, 1.6},
-		{"describe", []string{"describe"}, export, 1.2},
-		{"golden check", []string{"golden", "check", "--dir", store}, export, 2.1},
-		{"diff", []string{"diff", export}, export, 2.8},
-		{"check with the table logs", []string{"check"}, writeCapture(b, files), 6},
+		{"check", []string{"check"}, export},
+		{"describe", []string{"describe"}, export},
+		{"golden check", []string{"golden", "check", "--dir", store}, export},
+		{"diff", []string{"diff", export}, export},
+		{"check with the table logs", []string{"check"}, writeCapture(b, files)},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			comparison{
 				subject:   append(restateLint(b, work.arguments...), work.capture),
 				reference: helper("validate", work.capture),
-				maxTime:   work.maxTime,
 			}.run(b)
 		})
 	}
@@ -64,7 +62,6 @@ func BenchmarkSmallExport(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", export),
 		reference: helper("validate", export),
-		maxTime:   2.5,
 	}.run(b)
 }
 
@@ -77,7 +74,7 @@ func BenchmarkUnchangedGolden(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "golden", "check", "--dir", store, capture),
 		reference: restateLint(b, "check", capture),
-		maxTime:   1.4, maxMemory: 1.4,
+		maxMemory: 1.4,
 	}.run(b)
 }
 
@@ -90,7 +87,7 @@ func BenchmarkUpgrade(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "upgrade", "--no-config", "--to", "1.8", nodes, logs),
 				reference: restateLint(b, "check", "--no-config", nodes, logs),
-				maxTime:   1.5, maxMemory: 1.4,
+				maxMemory: 1.4,
 			}.run(b)
 		})
 	}
@@ -107,8 +104,22 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate-and-hash", nodes, logs),
-		maxTime:   1.4, maxMB: 160,
+		maxMB:     160,
 	}.run(b)
+}
+
+// BenchmarkLargeLogs measures the memory for the same amount of healthy log metadata, in which the given
+// number of consecutive segments have the same members.
+func BenchmarkLargeLogs(b *testing.B) {
+	for _, kept := range []int{1, 5} {
+		b.Run(fmt.Sprint("kept=", kept), func(b *testing.B) {
+			nodes, logs := writeMetadata(b, testcluster.Cluster{
+				Nodes: 24, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: kept, Logs: 6400, Segments: 49,
+			})
+			check := restateLint(b, "check", "--no-config", nodes, logs)
+			comparison{subject: check, reference: helper("validate", nodes, logs), maxMB: 160}.run(b)
+		})
+	}
 }
 
 // BenchmarkTenTimesTheLogs detects costs of check that grow faster than the number of logs.
@@ -119,7 +130,7 @@ func BenchmarkTenTimesTheLogs(b *testing.B) {
 		nodes, logs := writeMetadata(b, c)
 		return restateLint(b, "check", "--no-config", nodes, logs)
 	}
-	comparison{subject: check(20_000), reference: check(2_000), maxTime: 12, maxMemory: 10}.run(b)
+	comparison{subject: check(20_000), reference: check(2_000), timesLarger: 10, maxMemory: 10}.run(b)
 }
 
 // BenchmarkTenTimesTheMistakes detects costs of check that grow faster than the number of mistakes.
@@ -140,7 +151,7 @@ func BenchmarkTenTimesTheMistakes(b *testing.B) {
 		files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: logs}}
 		return append(command{mayBeUnchecked}, restateLint(b, "check", "--no-config", writeCapture(b, files))...)
 	}
-	comparison{subject: check(1000), reference: check(100), maxTime: 14, maxMemory: 10}.run(b)
+	comparison{subject: check(1000), reference: check(100), timesLarger: 10, maxMemory: 10}.run(b)
 }
 
 // BenchmarkSegmentFastPath justifies the template that reads log segments beside the general JSON
@@ -151,7 +162,6 @@ func BenchmarkSegmentFastPath(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", filepath.Dir(logs)),
 		reference: restateLint(b, "check", "--no-config", spaced),
-		maxTime:   0.4,
 	}.run(b)
 }
 
@@ -161,7 +171,6 @@ func BenchmarkRealCaptures(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", fleet+"/..."),
 		reference: helper("validate", fleet),
-		maxTime:   15,
 	}.run(b)
 }
 

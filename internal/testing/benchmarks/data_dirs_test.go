@@ -62,5 +62,5 @@ func writeRaftLog(b *testing.B, versions uint64) string {
 // Memory follows the largest value of a Raft log, not the number of its entries.
 func BenchmarkCheck_LargeRaftLog(b *testing.B) {
 	check := func(versions uint64) command { return restateLint(b, "check", writeRaftLog(b, versions)) }
-	comparison{subject: check(64), reference: check(16), maxTime: 6, maxMemory: 1.5, maxMB: 200}.run(b)
+	comparison{subject: check(60), reference: check(6), timesLarger: 10, maxMemory: 1.5, maxMB: 200}.run(b)
 }

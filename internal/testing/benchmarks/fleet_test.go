@@ -83,28 +83,27 @@ func acceptAll(b *testing.B, program, captures string) command {
 }
 
 // BenchmarkFleet checks that the cost of many captures is linear in time and nearly constant in
-// memory, and that golden files add little to it.
+// memory, and that golden files add little to the memory.
 func BenchmarkFleet(b *testing.B) {
 	b.Setenv("GOMAXPROCS", "2") // memory grows with the number of workers
 	program := restateLint(b)[0]
 	b.Run("ten times the archives", func(b *testing.B) {
 		comparison{
-			subject:   withoutFiles(command{program, "check", writeArchives(b, 3000, twoDocuments)}),
-			reference: command{program, "check", writeArchives(b, 300, twoDocuments)},
-			maxTime:   13,
-			maxMemory: 1.8,
+			subject:     withoutFiles(command{program, "check", writeArchives(b, 3000, twoDocuments)}),
+			reference:   command{program, "check", writeArchives(b, 300, twoDocuments)},
+			timesLarger: 10,
+			maxMemory:   1.8,
 		}.run(b)
 	})
-	compareAcceptWithCheck := func(b *testing.B, captures string, maxTime, maxMemory float64) {
+	compareAcceptWithCheck := func(b *testing.B, captures string) {
 		comparison{
 			subject:   acceptAll(b, program, captures),
 			reference: command{program, "check", captures},
-			maxTime:   maxTime,
-			maxMemory: maxMemory,
+			maxMemory: 1.5,
 		}.run(b)
 	}
-	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments), 3.3, 1.5) })
-	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture), 2.4, 1.5) })
+	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments)) })
+	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture)) })
 }
 
 // BenchmarkFolder is BenchmarkMainJob for a folder of ordinary captures. The fixed cost of all rules and
@@ -115,13 +114,15 @@ func BenchmarkFolder(b *testing.B) {
 		b.Skip("Node.js is not installed")
 	}
 	b.Setenv("GOMAXPROCS", "2") // memory grows with the number of workers
-	compareWithScript := func(b *testing.B, captures string, absent bool, maxTime float64) {
+	compareWithScript := func(b *testing.B, captures string, absent bool, figure float64) {
 		script := command{node, "testdata/absent-nodes-in-folder.js", filepath.Dir(captures)}
 		if list, passes := outputOf(b, script); !passes || (len(list) > 0) != absent {
 			b.Fatalf("the folder has absent members: %t, but the script passes: %t, and lists: %.200s", absent, passes, list)
 		}
-		comparison{subject: restateLint(b, "check", captures), reference: script, maxTime: maxTime}.run(b)
+		comparison{subject: restateLint(b, "check", captures), reference: script, readmeFigure: figure}.run(b)
 	}
-	b.Run("1000 exports", func(b *testing.B) { compareWithScript(b, writeDirectories(b, 1000, twoDocuments), true, 5.4) })
-	b.Run("300 full captures", func(b *testing.B) { compareWithScript(b, writeArchives(b, 300, fullCapture), false, 8) })
+	b.Run("1000 exports", func(b *testing.B) {
+		compareWithScript(b, writeDirectories(b, 1000, twoDocuments), true, readmeFigure(b, folderFigure))
+	})
+	b.Run("300 full captures", func(b *testing.B) { compareWithScript(b, writeArchives(b, 300, fullCapture), false, 0) })
 }

@@ -45,7 +45,6 @@ func BenchmarkRenamedCaptures(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "golden", "check", "--dir", store, renamed),
 				reference: restateLint(b, "golden", "check", "--dir", store, accepted),
-				maxTime:   1.8,
 			}.run(b)
 		})
 	}
@@ -77,6 +76,6 @@ func BenchmarkGoldentest(b *testing.B) {
 	comparison{
 		subject:   command{"env", helperEnv + "=", goldentestEnv + "=" + dir, os.Args[0], "-test.run=^TestGoldentestProcess$"},
 		reference: restateLint(b, "golden", "check", "--dir", store, captures),
-		maxTime:   2.1, maxMemory: 0.95,
+		maxMemory: 0.95,
 	}.run(b)
 }

@@ -1,7 +1,7 @@
 //go:build bench && unix
 
-// Package benchmarks measures the CPU time and peak memory of whole restate-lint processes. Every
-// result is a ratio to another process of the same run, so it holds on slow and busy machines too.
+// Package benchmarks measures the CPU time and peak memory of whole restate-lint processes. A time
+// fails only beside like work in the same run, so that the limits hold on any idle machine.
 //
 //	go test -tags bench -run '^$' -bench . -benchtime 1x ./internal/testing/benchmarks
 package benchmarks
@@ -17,9 +17,12 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // helperEnv makes the test binary run the named entry of helpers instead of the benchmarks.
@@ -30,7 +33,10 @@ var helpers = map[string]func(arguments []string) error{
 	"launch": launch, "validate": validateJSON, "validate-and-hash": validateAndHash,
 }
 
-// buildDir is the temporary directory that holds the program under test.
+// previousRelease is the commit of the release with which each command is compared.
+const previousRelease = "d08306635" // 0.20.0
+
+// buildDir is the temporary directory that holds the program under test and the previous release.
 var buildDir string
 
 func TestMain(m *testing.M) {
@@ -41,23 +47,37 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	m.Run()
-	if buildDir != "" {
-		_ = os.RemoveAll(buildDir)
+	var err error
+	if buildDir, err = os.MkdirTemp("", "restate-lint-benchmarks"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
 	}
+	m.Run()
+	_ = os.RemoveAll(buildDir)
 }
 
 // buildProgram builds restate-lint on the first call, and returns the path of the binary.
-var buildProgram = sync.OnceValues(func() (path string, err error) {
-	if buildDir, err = os.MkdirTemp("", "restate-lint-benchmarks"); err != nil {
-		return "", err
-	}
-	path = filepath.Join(buildDir, "restate-lint")
-	if output, err := exec.Command("go", "build", "-o", path, "restate-lint").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go build: %w: %s", err, output)
+var buildProgram = sync.OnceValues(func() (string, error) { return build("current", `go build -trimpath -o "$0" .`) })
+
+// buildPrevious is buildProgram for the previous release. It needs the history of the repository.
+var buildPrevious = sync.OnceValues(func() (string, error) {
+	return build("previous", `git archive -o "$0.tar" `+previousRelease+` && mkdir "$0.d" && cd "$0.d" && tar -xf "$0.tar" &&
+		go build -trimpath -o "$0" .`)
+})
+
+// build runs script in the root of the module, with the path of the named binary as $0, and returns
+// that path.
+func build(name, script string) (path string, err error) {
+	path = filepath.Join(buildDir, name)
+	process := exec.Command("sh", "-c", script, path)
+	process.Dir = moduleRoot
+	if output, err := process.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building the %s program: %w: %s", name, err, output)
 	}
 	return path, nil
-})
+}
+
+var moduleRoot, _ = filepath.Abs(testpath.Module(".")) // some benchmarks change the directory
 
 // A command is a program followed by its arguments.
 type command []string
@@ -87,80 +107,41 @@ func writeCapture(b *testing.B, files fs.FS) string {
 	return dir
 }
 
-// A comparison measures one command relative to another. Its limits lie about a third above the
-// usual result, because ratios vary between runs and between machines.
-type comparison struct {
-	subject, reference command
-	// prepare, if not nil, runs before each run of the subject, and is not measured.
-	prepare func()
-	// maxTime is the highest allowed ratio of the subject's CPU time to the reference's. 0 means
-	// that the ratio is only reported.
-	maxTime float64
-	// maxMemory is the same for peak memory.
-	maxMemory float64
-	// maxMB is the highest allowed peak memory of the subject in MB, or 0 for no limit.
-	maxMB float64
-}
-
-// run runs both commands in turn, reports the metrics x-time, x-memory and peak-MB, and fails if a
-// limit is exceeded. The speed of a shared machine drifts, so each run of the subject is compared
-// with the adjacent run of the reference, and the median of those ratios counts. More rounds are
-// added while a limit is exceeded.
-func (c comparison) run(b *testing.B) {
-	b.Helper()
-	const minRounds, maxRounds = 3, 11
-	var times, memories, peaks []float64
-	within := func(values []float64, limit float64) bool { return limit == 0 || median(values) <= limit }
-	withinLimits := func() bool {
-		return within(times, c.maxTime) && within(memories, c.maxMemory) && within(peaks, c.maxMB)
-	}
-	for b.Loop() {
-		var reference usage
-		for round := 0; round < minRounds || round < maxRounds && !withinLimits(); round++ {
-			// The noise of a long run is small, and repeating it is expensive.
-			if reference.seconds < 5 {
-				reference = measure(b, c.reference)
-			}
-			if c.prepare != nil {
-				c.prepare()
-			}
-			subject := measure(b, c.subject)
-			times = append(times, subject.seconds/reference.seconds)
-			memories = append(memories, subject.peakMB/reference.peakMB)
-			peaks = append(peaks, subject.peakMB)
-		}
-	}
-	b.ReportMetric(0, "ns/op") // omits the wall time of all rounds together
-	b.ReportMetric(median(times), "x-time")
-	b.ReportMetric(median(memories), "x-memory")
-	b.ReportMetric(median(peaks), "peak-MB")
-	if !withinLimits() {
-		b.Errorf("used %.3g times the time and %.3g times the memory of the reference, and %.0f MB; the limits (0 is none) are %g, %g and %g",
-			median(times), median(memories), median(peaks), c.maxTime, c.maxMemory, c.maxMB)
-	}
-}
-
-func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
-
 // usage is the cost of one process: its CPU time (user and system), its peak resident memory, and the
 // size of what it printed.
 type usage struct{ seconds, peakMB, printedMB float64 }
 
-// measure runs c once and returns its cost.
+// measure runs c once and returns its cost. The exit code 1 is tolerated, because restate-lint uses it
+// for findings, unless c was to accept them.
+func measure(b *testing.B, c command) usage {
+	b.Helper()
+	tolerated := 1
+	if c[0] == mayBeUnchecked {
+		tolerated, c = 3, c[1:]
+	}
+	u, exitCode, output := measureAny(b, c)
+	if exitCode != 0 && (exitCode != tolerated || slices.Contains(c, "--allow-new-errors")) {
+		b.Fatalf("%v exits with %d: %s", c, exitCode, output)
+	}
+	return u
+}
+
+// measureAny runs c once, and returns its cost, its exit code and the beginning of its output.
 //
 // Linux counts the memory of the parent towards the peak of a new process. This process holds the
 // generated inputs, so a small intermediate process starts the command.
-func measure(b *testing.B, c command) (u usage) {
+func measureAny(b *testing.B, c command) (u usage, exitCode int, output string) {
 	b.Helper()
 	launcher := helper("launch", c...)
-	output, err := exec.Command(launcher[0], launcher[1:]...).CombinedOutput()
+	printed, err := exec.Command(launcher[0], launcher[1:]...).CombinedOutput()
+	figures, output, _ := strings.Cut(string(printed), "\n")
 	if err == nil {
-		_, err = fmt.Sscan(string(output), &u.seconds, &u.peakMB, &u.printedMB)
+		_, err = fmt.Sscan(figures, &u.seconds, &u.peakMB, &u.printedMB, &exitCode)
 	}
-	if err != nil {
-		b.Fatalf("%v failed: %v: %s", c, err, output)
+	if err != nil || u.peakMB < 1 { // no limit on memory could fail
+		b.Fatalf("%v was not measured: %v: %s", c, err, printed)
 	}
-	return u
+	return u, exitCode, output
 }
 
 // mustAccept runs "golden accept" with consent on captures, and fails unless it writes a file to
@@ -179,25 +160,21 @@ func mustAccept(b *testing.B, store, captures string) {
 // mayBeUnchecked precedes a command whose input is damaged on purpose, so that it exits with 3.
 const mayBeUnchecked = "may-be-unchecked"
 
-// launch runs a command, and prints the fields of its usage. Exit code 1 is not an error, because
-// restate-lint uses it for findings, unless the command was to accept them.
+// launch runs a command, and prints a line with the fields of its usage and its exit code, followed by
+// the beginning of its output.
 func launch(arguments []string) error {
-	tolerated := 1
-	if arguments[0] == mayBeUnchecked {
-		tolerated, arguments = 3, arguments[1:]
-	}
 	process := exec.Command(arguments[0], arguments[1:]...)
 	output, err := process.CombinedOutput()
 	state := process.ProcessState
-	mustPass := slices.Contains(arguments, "--allow-new-errors")
-	if err != nil && (state == nil || state.ExitCode() != tolerated || mustPass) {
-		return fmt.Errorf("%w: %.1000s", err, output)
+	if state == nil {
+		return err
 	}
 	peakBytes := float64(state.SysUsage().(*syscall.Rusage).Maxrss)
 	if runtime.GOOS != "darwin" { // other systems report kilobytes
 		peakBytes *= 1024
 	}
-	_, err = fmt.Println((state.UserTime() + state.SystemTime()).Seconds(), peakBytes/(1<<20), float64(len(output))/(1<<20))
+	_, err = fmt.Printf("%g %g %g %d\n%.100000s", (state.UserTime() + state.SystemTime()).Seconds(), peakBytes/(1<<20),
+		float64(len(output))/(1<<20), state.ExitCode(), output)
 	return err
 }
 

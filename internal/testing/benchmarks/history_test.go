@@ -112,7 +112,7 @@ func BenchmarkPackedSeries(b *testing.B) {
 		b.Fatalf("cannot pack the exports: %v: %s", err, output)
 	}
 	unpacked := command{program, "timeline", exports}
-	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: 1.9}.run(b)
+	comparison{subject: command{program, "timeline", archive}, reference: unpacked}.run(b)
 }
 
 // BenchmarkAcceptSeries compares the first acceptance of a year of exports with their check.
@@ -122,7 +122,6 @@ func BenchmarkAcceptSeries(b *testing.B) {
 	comparison{
 		subject:   acceptAll(b, program, exports),
 		reference: command{program, "check", exports},
-		maxTime:   1.3,
 		maxMemory: 2.1,
 	}.run(b)
 }
@@ -134,7 +133,6 @@ func BenchmarkRedactSeries(b *testing.B) {
 	comparison{
 		subject:   command{program, "redact", exports},
 		reference: command{program, "check", exports},
-		maxTime:   3.8,
 		maxMemory: 1.4,
 	}.run(b)
 }
@@ -164,7 +162,6 @@ func BenchmarkSeriesOfFullCaptures(b *testing.B) {
 	comparison{
 		subject:   command{program, "timeline", dir},
 		reference: command{program, "check", dir},
-		maxTime:   1.7,
 		maxMemory: 1.5,
 	}.run(b)
 }

@@ -3,9 +3,8 @@
 package benchmarks
 
 import (
-	"os"
-	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -37,36 +36,32 @@ func BenchmarkTenTimesTheMembers(b *testing.B) {
 		return restateLint(b, "check", "--no-config", writeCapture(b, files))
 	}
 	b.Run("documents", func(b *testing.B) {
-		comparison{subject: check(b, 80_000, false), reference: check(b, 8_000, false), maxTime: 15}.run(b)
+		comparison{subject: check(b, 80_000, false), reference: check(b, 8_000, false), timesLarger: 10}.run(b)
 	})
 	b.Run("documents and the table logs", func(b *testing.B) {
-		comparison{subject: check(b, 80_000, true), reference: check(b, 8_000, true), maxTime: 15}.run(b)
+		comparison{subject: check(b, 80_000, true), reference: check(b, 8_000, true), timesLarger: 10}.run(b)
 	})
 }
 
-// BenchmarkRefusal feeds the program input just past each limit, and decompression bombs, with 4 GiB
-// of address space. Unlike the other benchmarks, it has an absolute limit on the CPU time.
+// BenchmarkRefusal feeds the program input just past each limit, and decompression bombs. It limits
+// the memory of each refusal, and reports its time.
 func BenchmarkRefusal(b *testing.B) {
-	const maxSeconds = 5
+	const maxMB = 300e6 / (1 << 20)
 	for _, input := range oversized.Inputs {
 		b.Run(input.Name, func(b *testing.B) {
-			dir, program := input.Write(b), restateLint(b, strings.Fields(input.Command)...)
+			// The limit on the address space protects the machine.
+			shell := command{"sh", "-c", `ulimit -v 4194304 && cat "$0" | env "$@"`, input.File}
+			refusal := slices.Concat(shell, input.Env(), restateLint(b, strings.Fields(input.Command)...))
+			b.Chdir(input.Write(b))
 			for b.Loop() {
-				shell := []string{"-c", `ulimit -v 4194304 && cat "$0" | "$@"`, input.File}
-				process := exec.Command("sh", append(shell, program...)...)
-				process.Dir, process.Env = dir, append(os.Environ(), input.Env()...)
-				output, err := process.CombinedOutput()
-				state := process.ProcessState
-				if state == nil {
-					b.Fatal(err)
-				}
-				input.CheckRefusal(b, state.ExitCode(), string(output))
-				if strings.Contains(string(output), "goroutine ") { // the runtime exits with 2 as well
+				u, exitCode, output := measureAny(b, refusal)
+				input.CheckRefusal(b, exitCode, output)
+				if strings.Contains(output, "goroutine ") { // the runtime exits with 2 as well
 					b.Errorf("the program crashed:\n%.500s", output)
 				}
-				seconds := (state.UserTime() + state.SystemTime()).Seconds()
-				if b.ReportMetric(seconds, "CPU-s"); seconds > maxSeconds {
-					b.Errorf("the refusal took %.1f s of CPU time, want at most %d", seconds, maxSeconds)
+				b.ReportMetric(u.seconds, "CPU-s")
+				if b.ReportMetric(u.peakMB, "peak-MB"); u.peakMB > maxMB {
+					b.Errorf("the refusal took %.0f MB, want at most %.0f", u.peakMB, maxMB)
 				}
 			}
 			b.ReportMetric(0, "ns/op")

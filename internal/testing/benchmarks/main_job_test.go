@@ -53,30 +53,30 @@ func BenchmarkMainJob(b *testing.B) {
 		b.Skip("Node.js is not installed")
 	}
 	for _, work := range []struct {
-		name               string
-		cluster            testcluster.Cluster
-		maxTime, maxMemory float64
+		name      string
+		cluster   testcluster.Cluster
+		maxMemory float64
 	}{
-		{"small/healthy", smallCluster, 0.4, 0.55},
-		{"small/zones", withZones(smallCluster), 0.45, 0.55},
-		{"small/removed", withRemovedMembers(smallCluster), 0.45, 0.55},
-		{"small/unknown", withUnknownMembers(smallCluster), 0.5, 0.6},
-		{"small/roles", withMembersWithoutRole(smallCluster), 0.6, 0.6},
-		{"medium/healthy", mediumCluster, 0.45, 0.4},
-		{"medium/zones", withZones(mediumCluster), 0.4, 0.4},
-		{"medium/removed", withRemovedMembers(mediumCluster), 0.45, 0.45},
-		{"medium/unknown", withUnknownMembers(mediumCluster), 0.5, 0.45},
-		{"medium/roles", withMembersWithoutRole(mediumCluster), 0.55, 0.5},
-		{"large/healthy", largeCluster, 0.65, 0.55},
-		{"large/zones", withZones(largeCluster), 0.7, 0.55},
-		{"large/removed", withRemovedMembers(largeCluster), 0.7, 0.6},
-		{"large/unknown", withUnknownMembers(largeCluster), 0.85, 0.6},
-		{"large/roles", withMembersWithoutRole(largeCluster), 0.75, 0.65},
-		{"aged/healthy", agedCluster, 0.3, 0.35},
-		{"aged/zones", withZones(agedCluster), 0.3, 0.35},
-		{"aged/removed", withRemovedMembers(agedCluster), 0.4, 0.35},
-		{"aged/unknown", withUnknownMembers(agedCluster), 0.45, 0.35},
-		{"aged/roles", withMembersWithoutRole(agedCluster), 0.65, 0.55},
+		{"small/healthy", smallCluster, 0.55},
+		{"small/zones", withZones(smallCluster), 0.55},
+		{"small/removed", withRemovedMembers(smallCluster), 0.55},
+		{"small/unknown", withUnknownMembers(smallCluster), 0.6},
+		{"small/roles", withMembersWithoutRole(smallCluster), 0.6},
+		{"medium/healthy", mediumCluster, 0.4},
+		{"medium/zones", withZones(mediumCluster), 0.4},
+		{"medium/removed", withRemovedMembers(mediumCluster), 0.45},
+		{"medium/unknown", withUnknownMembers(mediumCluster), 0.45},
+		{"medium/roles", withMembersWithoutRole(mediumCluster), 0.5},
+		{"large/healthy", largeCluster, 0.55},
+		{"large/zones", withZones(largeCluster), 0.55},
+		{"large/removed", withRemovedMembers(largeCluster), 0.6},
+		{"large/unknown", withUnknownMembers(largeCluster), 0.6},
+		{"large/roles", withMembersWithoutRole(largeCluster), 0.65},
+		{"aged/healthy", agedCluster, 0.35},
+		{"aged/zones", withZones(agedCluster), 0.35},
+		{"aged/removed", withRemovedMembers(agedCluster), 0.35},
+		{"aged/unknown", withUnknownMembers(agedCluster), 0.35},
+		{"aged/roles", withMembersWithoutRole(agedCluster), 0.55},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			nodes, logs := writeMetadata(b, work.cluster)
@@ -90,7 +90,7 @@ func BenchmarkMainJob(b *testing.B) {
 			if list, _ := outputOf(b, script); (len(bytes.TrimSpace(list)) > 0) != hasAbsent {
 				b.Fatalf("the cluster has absent members: %t, but the script lists: %.200s", hasAbsent, list)
 			}
-			comparison{subject: check, reference: script, maxTime: work.maxTime, maxMemory: work.maxMemory}.run(b)
+			comparison{subject: check, reference: script, readmeFigure: readmeFigure(b, largeExportFigure), maxMemory: work.maxMemory}.run(b)
 		})
 	}
 }

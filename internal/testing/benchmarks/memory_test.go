@@ -23,8 +23,6 @@ type fleetCommand struct {
 	script     string
 	isAccepted bool
 	writes     bool // golden files
-	// keepsFindings is true if the command prints all differences at its end, and so keeps their findings.
-	keepsFindings bool
 }
 
 func fleetCommands() (all []fleetCommand) {
@@ -38,7 +36,7 @@ func fleetCommands() (all []fleetCommand) {
 		{name: "first accept", script: `"$0" golden accept --force --allow-new-errors captures`, writes: true},
 		{name: "first review", script: `yes a | "$0" golden review --force captures`, writes: true},
 		{name: "first goldentest", script: goldentest + " -update", writes: true},
-		{name: "first golden check", script: `"$0" golden check captures`, keepsFindings: true},
+		{name: "first golden check", script: `"$0" golden check captures`},
 		{name: "accept", script: `"$0" golden accept --force captures`, isAccepted: true},
 		{name: "review", script: `"$0" golden review --force captures`, isAccepted: true},
 		{name: "goldentest", script: goldentest, isAccepted: true},
@@ -99,10 +97,9 @@ func BenchmarkMemoryGrowth(b *testing.B) {
 	)
 	b.Setenv("GOMAXPROCS", "2") // memory grows with the number of workers
 	for _, fleet := range []struct {
-		name       string
-		absent     int
-		findingsMB float64 // what the findings of 900 captures may take
-	}{{"healthy", 0, 10}, {"many findings", 30, 1000}} {
+		name   string
+		absent int
+	}{{"healthy", 0}, {"many findings", 30}} {
 		b.Run(fleet.name, func(b *testing.B) {
 			c := testcluster.Cluster{Nodes: 5, AbsentNodes: fleet.absent, Logs: 24, Segments: 4}
 			few, many := writeVersions(b, c, 100), writeVersions(b, c, 1000)
@@ -112,9 +109,6 @@ func BenchmarkMemoryGrowth(b *testing.B) {
 						fewPeak, fewOutput := work.measureIn(b, few)
 						peak, output := work.measureIn(b, many)
 						limit := baseMB + perOutput*(output-fewOutput)
-						if work.keepsFindings {
-							limit += fleet.findingsMB
-						}
 						b.ReportMetric(peak-fewPeak, "more-MB")
 						b.ReportMetric(output-fewOutput, "more-output-MB")
 						if peak-fewPeak > limit {

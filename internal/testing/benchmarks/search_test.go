@@ -27,7 +27,7 @@ func writeProject(b *testing.B, pattern string) string {
 	return dir + "/..."
 }
 
-// BenchmarkSearch checks that a search does not read source code or node_modules. The reference has
+// BenchmarkSearch shows that a search does not read source code or node_modules. The reference has
 // the same files under names that give no reason to skip them, so a regression has a ratio near 1.
 func BenchmarkSearch(b *testing.B) {
 	reference := restateLint(b, "check", writeProject(b, "data/p%d/f%d"))
@@ -37,7 +37,7 @@ func BenchmarkSearch(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			subject := command{reference[0], "check", writeProject(b, pattern)}
-			comparison{subject: subject, reference: reference, maxTime: 0.1}.run(b)
+			comparison{subject: subject, reference: reference}.run(b)
 		})
 	}
 }

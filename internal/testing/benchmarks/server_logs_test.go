@@ -116,15 +116,15 @@ func writeLogs(b *testing.B, dir, format string, wrap func(string) string, perHo
 
 // BenchmarkLogFormats builds the timeline of 1 GB of logs (100 MB with -short), and compares the
 // time with that of grep searching for the messages in testdata/log-messages.txt, which are those that
-// the reader knows. Logs that consist only of incidents get a
-// higher limit, because every line must be parsed while grep stops at a line's first match.
+// the reader knows. Logs that consist only of incidents have a higher ratio, because every line must be
+// parsed while grep stops at a line's first match.
 func BenchmarkLogFormats(b *testing.B) {
 	grep, err := exec.LookPath("grep")
 	if err != nil {
 		b.Skip("there is no grep")
 	}
 	if version, _ := exec.Command(grep, "--version").Output(); !bytes.Contains(version, []byte("(GNU grep)")) {
-		b.Skip("the bounds are those for GNU grep")
+		b.Skip("the figures are those for GNU grep")
 	}
 	size := map[bool]int{false: 1e9, true: 1e8}[testing.Short()]
 	const usual = 20_000
@@ -132,16 +132,15 @@ func BenchmarkLogFormats(b *testing.B) {
 		name, format   string
 		wrap           func(string) string
 		perHour, files int
-		maxTime        float64
 	}{
-		{"pretty", "pretty", nil, usual, 1, 0.7},
-		{"json", "json", nil, usual, 1, 0.7},
-		{"compact", "compact", nil, usual, 1, 0.55},
-		{"200 files", "compact", nil, usual, 200, 1.1},
-		{"docker, pretty", "pretty", dockerLine, usual, 1, 0.85},
-		{"docker, json", "json", dockerLine, usual, 1, 0.7},
-		{"kubectl, json", "json", kubectlLine, usual, 1, 0.55},
-		{"only incidents", "json", nil, 0, 1, 12},
+		{"pretty", "pretty", nil, usual, 1},
+		{"json", "json", nil, usual, 1},
+		{"compact", "compact", nil, usual, 1},
+		{"200 files", "compact", nil, usual, 200},
+		{"docker, pretty", "pretty", dockerLine, usual, 1},
+		{"docker, json", "json", dockerLine, usual, 1},
+		{"kubectl, json", "json", kubectlLine, usual, 1},
+		{"only incidents", "json", nil, 0, 1},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
@@ -149,7 +148,7 @@ func BenchmarkLogFormats(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "timeline", dir),
 				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", "testdata/log-messages.txt"}, files...),
-				maxTime:   logs.maxTime, maxMB: 100,
+				maxMB:     100,
 			}.run(b)
 		})
 	}
@@ -191,16 +190,15 @@ func BenchmarkRetries(b *testing.B) {
 		command  string
 		files    fs.FS
 		maxBytes int
-		maxTime  float64
 	}{
-		{"timeline", fstest.MapFS{}, math.MaxInt, 2.3},
-		{"check", os.DirFS(capture), copiedBytes, 2.2},
+		{"timeline", fstest.MapFS{}, math.MaxInt},
+		{"check", os.DirFS(capture), copiedBytes},
 	} {
 		b.Run(work.command, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, work.command, write(work.files, work.maxBytes, strings.NewReplacer())),
 				reference: restateLint(b, work.command, write(work.files, work.maxBytes, withoutFailures)),
-				maxTime:   work.maxTime, maxMB: 100,
+				maxMB:     100,
 			}.run(b)
 		})
 	}

@@ -22,12 +22,11 @@ var (
 // nodes with the text report, which forecasts nothing.
 func BenchmarkClusterMap(b *testing.B) {
 	capture := writeCapture(b, mappedCluster.FS())
-	for format, maxTime := range map[string]float64{"json": 1.5, "html": 4.5} {
+	for _, format := range []string{"json", "html"} {
 		b.Run(format, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", "--format", format, capture),
 				reference: restateLint(b, "check", "--no-config", capture),
-				maxTime:   maxTime,
 			}.run(b)
 		})
 	}
@@ -39,7 +38,6 @@ func BenchmarkSurvey(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "whatif", "--survey", capture),
 		reference: restateLint(b, "check", "--no-config", capture),
-		maxTime:   10,
 	}.run(b)
 }
 
@@ -52,7 +50,6 @@ func BenchmarkSurveyOfExport(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "whatif", "--survey", nodes, logs),
 		reference: restateLint(b, "check", "--no-config", nodes, logs),
-		maxTime:   4.3,
 	}.run(b)
 }
 
@@ -60,12 +57,12 @@ func clusterMap(b *testing.B, c testcluster.RunningCluster) command {
 	return restateLint(b, "check", "--no-config", "--format", "html", writeCapture(b, c.FS()))
 }
 
-// BenchmarkFiveTimesTheNodes detects costs of the cluster map that grow faster than the number of
-// nodes. Simulating every pair of nodes would take 25 times as long.
-func BenchmarkFiveTimesTheNodes(b *testing.B) {
+// BenchmarkTenTimesTheNodes detects costs of the cluster map that grow faster than the number of
+// nodes. Simulating every pair of nodes would take 100 times as long.
+func BenchmarkTenTimesTheNodes(b *testing.B) {
 	smaller := mappedCluster
-	smaller.Nodes /= 5
-	comparison{subject: clusterMap(b, mappedCluster), reference: clusterMap(b, smaller), maxTime: 5}.run(b)
+	smaller.Nodes /= 10
+	comparison{subject: clusterMap(b, mappedCluster), reference: clusterMap(b, smaller), timesLarger: 10}.run(b)
 }
 
 // BenchmarkGates compares the commands that simulate failures and plan changes with check, on
@@ -79,21 +76,19 @@ func BenchmarkGates(b *testing.B) {
 	large := writeCapture(b, withDead(120))
 	for _, work := range []struct {
 		name, arguments, capture string
-		maxTime                  float64
 	}{
-		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments), 1.7},
-		{"removable, one node", "removable N7", large, 1.7},
-		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30)), 1.4},
-		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024)), 1.5},
-		{"upgrade", "upgrade --to 1.8", large, 1.8},
-		{"whatif", "whatif --without N7", large, 1.8},
-		{"survey", "whatif --survey", large, 1.4},
+		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments)},
+		{"removable, one node", "removable N7", large},
+		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30))},
+		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024))},
+		{"upgrade", "upgrade --to 1.8", large},
+		{"whatif", "whatif --without N7", large},
+		{"survey", "whatif --survey", large},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, append(strings.Fields(work.arguments), work.capture)...),
 				reference: restateLint(b, "check", "--no-config", work.capture),
-				maxTime:   work.maxTime,
 			}.run(b)
 		})
 	}
@@ -105,12 +100,11 @@ func BenchmarkDraining(b *testing.B) {
 	for _, work := range []struct {
 		name, arguments string
 		cluster         testcluster.RunningCluster
-		maxTime         float64
 	}{
-		{"check", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024}, 4.5},
-		{"check, zones", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024, Zones: 3}, 6},
-		{"removable", "removable N7", testcluster.RunningCluster{Nodes: 50, Partitions: 256}, 2.7},
-		{"map", "check --no-config --format html", testcluster.RunningCluster{Nodes: 20, Partitions: 128}, 4.5},
+		{"check", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024}},
+		{"check, zones", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024, Zones: 3}},
+		{"removable", "removable N7", testcluster.RunningCluster{Nodes: 50, Partitions: 256}},
+		{"map", "check --no-config --format html", testcluster.RunningCluster{Nodes: 20, Partitions: 128}},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			withDraining := func(nodes int) command {
@@ -118,7 +112,7 @@ func BenchmarkDraining(b *testing.B) {
 				c.DeadNodes, c.DrainingNodes = 1, nodes
 				return restateLint(b, append(strings.Fields(work.arguments), writeCapture(b, c.FS()))...)
 			}
-			comparison{subject: withDraining(1), reference: withDraining(0), maxTime: work.maxTime}.run(b)
+			comparison{subject: withDraining(1), reference: withDraining(0)}.run(b)
 		})
 	}
 }
@@ -133,5 +127,5 @@ func BenchmarkRemovalGrowth(b *testing.B) {
 	removal := func(partitions int) command {
 		return restateLint(b, "removable", "N7", writeCapture(b, withRemovedNodes(30, partitions)))
 	}
-	comparison{subject: removal(16384), reference: removal(2048), maxTime: 11}.run(b)
+	comparison{subject: removal(16_000), reference: removal(1600), timesLarger: 10}.run(b)
 }
