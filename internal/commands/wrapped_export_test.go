@@ -12,9 +12,9 @@ import (
 	"restate-lint/internal/testing/testpath"
 )
 
-// exampleDocuments returns the two documents of a real healthy cluster.
+// exampleDocuments returns the two documents of a real healthy cluster with an external metadata store.
 func exampleDocuments(t *testing.T) (nodes, logs string) {
-	dir := testpath.Module("snapshots/examples/removed-node/before")
+	dir := testpath.Captures("exports/etcd-backend-1.7.12/1-healthy/metadata")
 	return readFile(t, dir+"/nodes_config.json"), readFile(t, dir+"/bifrost_config.json")
 }
 
@@ -51,8 +51,7 @@ func TestCheck_FindsFailedExportInsideLongJSON(t *testing.T) {
 func TestCheck_OversizeCountsOnlyTheDocument(t *testing.T) {
 	const dynamoDB = "[metadata-client]\ntype = 'dynamo-db'\ntable = 'metadata'\n" // with a limit of 400 KiB
 	nodes, small := exampleDocuments(t)
-	cluster := testcluster.Cluster{Logs: 24, Segments: 200}
-	large, largeNodes := string(cluster.LogsConfig()), string(cluster.NodesConfig())
+	large := string(testcluster.Cluster{Nodes: 3, Logs: 24, Segments: 200}.LogsConfig())
 	jobLog := "$ make test\n" + strings.Repeat("test orders::checkout ... ok\n", 25_000)
 	for name, test := range map[string]struct {
 		content    string
@@ -60,8 +59,8 @@ func TestCheck_OversizeCountsOnlyTheDocument(t *testing.T) {
 	}{
 		"small, before a long log":    {nodes + small + jobLog, false},
 		"small, before a quoted line": {nodes + small + `"make" starts` + "\n" + jobLog, false},
-		"large, before a long log":    {largeNodes + large + jobLog, true},
-		"large, before the nodes":     {large + largeNodes, true},
+		"large, before a long log":    {nodes + large + jobLog, true},
+		"large, before the nodes":     {large + nodes, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			input := filepath.Join(t.TempDir(), "prod")
