@@ -202,6 +202,9 @@ const (
 	// the running nodes have not adopted yet. The status describes the cluster after that change, so
 	// no gate passes.
 	NodesChangePending Kind = "nodes-change-pending"
+	// StoreMayBeFull is described at Status.MayHaveFullStore. It occurs only in Decision.Causes, because
+	// the rule metadata-oversize reports the size, and knows a limit that the user has declared.
+	StoreMayBeFull Kind = "store-may-be-full"
 	// LivenessUnknown means that the capture does not show which nodes run, so every registered node
 	// is assumed to be up. Nodes is set only in Decision.Causes, to Status.AddressSharers.
 	LivenessUnknown Kind = "liveness-unknown"
@@ -435,6 +438,9 @@ var scopeKinds = []kindTraits{
 	{kind: ExternalStoreAssumed, topic: lint.TopicScope, sentence: say(
 		"No member has the metadata-server role, " +
 			"so this report assumes that the metadata was migrated to an external store.")},
+	{kind: StoreMayBeFull, topic: lint.TopicScope, sentence: say(
+		"The log metadata is at etcd's default request limit, so a new leader may get no log segment. " +
+			"First create snapshots and trim the logs: `restate-lint check --steps` has the steps.")},
 	{kind: AllAvailable, topic: lint.TopicScope,
 		sentence: say("All logs are writable and all partitions are available.")},
 	{kind: LivenessUnknown, topic: lint.TopicScope, onlyAsMain: true, sentence: sayLivenessUnknown},

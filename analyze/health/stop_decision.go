@@ -268,6 +268,7 @@ const (
 	GroundUnobservedReplicas Ground = "unobserved-replicas"
 	GroundIngressTimeouts    Ground = "ingress-timeouts"
 	GroundAssumedStore       Ground = "assumed-store"
+	GroundFullStore          Ground = "possibly-full-store"
 	GroundSharedAddress      Ground = "shared-address"
 	GroundPendingChange      Ground = "pending-change"
 	GroundUnknownValues      Ground = "unknown-values"
@@ -326,6 +327,8 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return len(s.AddressSharers) > 0 }, (*proposedStop).addressReasons},
 	{GroundPendingChange, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.Has(NodesChangePending) }, causedBy(NodesChangePending)},
+	{GroundFullStore, Undecided, UnknownAvailability, (*proposedStop).MayHaveFullStore,
+		func(*proposedStop) []Reason { return []Reason{{Causes: []Condition{{Kind: StoreMayBeFull}}}} }},
 	{GroundUnknownService, Undecided, UnknownAvailability, hasService(ServiceUnknown), causedByDoubts},
 	{GroundPossibleDowntime, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.loss.LeavesUnknown() }, causedByDoubts},

@@ -95,6 +95,10 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		}, blocks},
 		GroundPendingChange: {has(NodesChangePending), blocks},
 		GroundAssumedStore:  {func(r *repairRestart) { r.status.evidence.Capture.MetadataStore.IsAssumed = true }, blocks},
+		GroundFullStore: {func(r *repairRestart) {
+			capture := r.status.evidence.Capture
+			capture.MetadataStore.Type, capture.Logs.Document.SizeBeforeMasking = evidence.Etcd, 1700<<10
+		}, blocks},
 		GroundUnknownValues: {func(r *repairRestart) {
 			r.status.evidence.Capture.UnknownValues = []snapshots.UnknownValue{{}}
 		}, blocks},

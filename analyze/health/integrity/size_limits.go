@@ -21,6 +21,8 @@ const (
 	// dynamoDBItemLimit is the size in bytes of the largest item that DynamoDB stores. No setting
 	// changes it.
 	dynamoDBItemLimit = 400 << 10
+	// defaultEtcdRequestLimit is the default of etcd's --max-request-bytes.
+	defaultEtcdRequestLimit = 1536 << 10
 	// fullPercent is the percentage of the message size limit at which Restate begins to refuse writes
 	// of a document.
 	fullPercent = 95
@@ -180,6 +182,44 @@ func FixedStoreLimits(capture *evidence.Capture) []SizeLimit {
 		return []SizeLimit{{Kind: LimitOnDynamoDBItems, Bytes: dynamoDBItemLimit}}
 	}
 	return nil
+}
+
+// GrowingDocuments are the documents that grow with the cluster.
+var GrowingDocuments = []documents.Kind{
+	documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry,
+}
+
+// AssumedEtcdRequestLimit returns etcd's default limit on the size of a request, because no capture
+// shows the actual one. The result has no size unless the metadata store is etcd, or if a stored
+// document proves that the limit was raised. An estimated size has to exceed the default by a tenth.
+func AssumedEtcdRequestLimit(capture *evidence.Capture) SizeLimit {
+	exceedsDefault := func(kind documents.Kind) bool {
+		d := capture.Document(kind)
+		if d == nil {
+			return false
+		}
+		size, exact := capture.StoredSize(d, defaultEtcdRequestLimit)
+		return exact && size > defaultEtcdRequestLimit || size > defaultEtcdRequestLimit*11/10
+	}
+	limit := SizeLimit{Kind: LimitOnEtcdRequests, Setting: EtcdRequestLimitFlag}
+	if capture.MetadataStore.Type == evidence.Etcd && !slices.ContainsFunc(GrowingDocuments, exceedsDefault) {
+		limit.Bytes, limit.IsAssumed = defaultEtcdRequestLimit, true
+	}
+	return limit
+}
+
+// MayRejectNewSegments reports whether the log metadata has reached AssumedEtcdRequestLimit.
+func MayRejectNewSegments(capture *evidence.Capture) bool {
+	limit := AssumedEtcdRequestLimit(capture)
+	if !limit.HasSize() {
+		return false
+	}
+	document := capture.Document(documents.BifrostConfig)
+	if document == nil {
+		return false
+	}
+	size, _ := capture.StoredSize(document, limit.Bytes/2)
+	return limit.IsReachedBy(size)
 }
 
 // captureStart returns when the capture began, or the zero time if it does not show that.

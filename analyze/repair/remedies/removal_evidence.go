@@ -34,6 +34,9 @@ func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status
 	if status.Has(health.NodesChangePending) {
 		undecided.Add("nodes", "the running nodes have not adopted the stored nodes configuration yet")
 	}
+	if status.MayHaveFullStore() {
+		undecided.Add("metadata store", "the log metadata is at etcd's default request limit, so first trim the logs")
+	}
 	if integrity.ClusterMismatch(capture) != nil {
 		undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/sim"
@@ -242,6 +243,10 @@ func (e *evaluator) reportUnknownHealth(item Finding) bool {
 	case status.Has(health.NodesChangePending):
 		item.Title, item.goals = status.Describe(status.Find(health.NodesChangePending)).String(), nil
 		item.Actions = captureAgain
+		e.report.add(Unknown, item)
+	case status.MayHaveFullStore():
+		item.Title, item.goals = status.Describe(health.Condition{Kind: health.StoreMayBeFull}).String(), nil
+		item.Actions = actions.List{retire.TrimAction(e.Snapshot)}
 		e.report.add(Unknown, item)
 	case status.Service == health.ServiceUnknown && hasLivenessData:
 		item.Actions = captureAgain

@@ -197,6 +197,9 @@ func NewReplicationReport(
 	if len(status.AddressSharers) > 0 && r.Obstacle == "" {
 		r.Obstacle, r.objection = health.MissingEvidence, status.DescribeAddressSharers()
 	}
+	if status.MayHaveFullStore() && r.Obstacle == "" {
+		r.Obstacle, r.objection = health.MissingEvidence, status.Describe(health.Condition{Kind: health.StoreMayBeFull})
+	}
 	for _, doubt := range []health.Kind{health.NotAssessed, health.NodesChangePending, health.NodesUnconnected} {
 		if status.Has(doubt) && r.Obstacle == "" {
 			r.Obstacle, r.objection = health.MissingEvidence, status.Describe(status.Find(doubt))
