@@ -25,6 +25,14 @@ func init() {
 			op.restartEachRepeatedly()
 		}},
 		{name: "role-dropped-with-downtime", nodes: 2, run: func(op *operator) { op.giveUpRoles("admin", "N2") }},
+		{name: "crash-before-dropping-roles", nodes: 4, run: staysWithFewerRoles, setUp: func(op *operator) {
+			op.writeTo(4)
+			op.mustRun("metadata-server remove-node N4")
+			op.mustRun("nodes set-storage-state --storage-state read-only --nodes N4")
+			op.Eventually("see the logs leave N4", func() error { return op.leave(4) })
+			op.Kill(4)
+			op.awaitRow("nodes WHERE plain_node_id = 'N4' AND state = 'dead'")
+		}},
 		{
 			name: "listed-node-without-role", nodes: 4, exits: []int{4},
 			setUp: func(op *operator) {
@@ -60,6 +68,22 @@ func (op *operator) splitIntoRoles() {
 		productFault("N1 has crashed, and the first step is %s %v", step.Action, step.Nodes())
 	}
 	op.verifyRebuild()
+}
+
+// staysWithFewerRoles is the run for a worker N4 that has crashed halfway through giving up its logs. The
+// operator takes the step's offer to start it, and then drops the role.
+func staysWithFewerRoles(op *operator) {
+	op.settle()
+	_, answer := op.ask(check, recording.Expectation{Verdict: recording.NotClear, Action: actions.ContinueRemoval})
+	offersStart := func(step recording.Step) bool {
+		return step.Action == actions.ContinueRemoval && strings.Contains(step.Do, "start it with its old roles")
+	}
+	if !slices.ContainsFunc(answer.Steps, offersStart) {
+		productFault("no step offers to start N4: %v", answer)
+	}
+	op.Restart(4)
+	op.awaitAlive(4)
+	op.giveUpRoles("log-server", "N4")
 }
 
 // giveUpRoles follows removable until the nodes run without the roles, and leaves all nodes running.
