@@ -62,6 +62,8 @@ type Incident struct {
 	isLostDisk bool
 	// precedesSelection is true if the incident was last seen before the selected time.
 	precedesSelection bool
+	// isOvertaken is true for a logged outage that was last seen before another outage or a restore began.
+	isOvertaken bool
 	// discontinuity is the restore or the replacement with which the incident began, or nil.
 	discontinuity *discontinuity
 }
@@ -87,7 +89,7 @@ func (t *Timeline) narrowAndListIncidents(selection Selection) []*Incident {
 		}
 		incident.Errors = lists.Map(incident.errors, func(p *ErrorPeriod) string { return p.Fingerprint })
 	}
-	slices.SortStableFunc(incidents, worstFirst)
+	sortWorstFirst(incidents)
 	return incidents
 }
 
@@ -291,7 +293,9 @@ func (i *Incident) rank() rank {
 	// counts only with the length that they show.
 	mayBeFailover := i.logged != nil && len(i.logged.stoppages) == 0 && len(i.errors) == 0 &&
 		i.Certain().length() <= briefDowntime
-	mayLast := !mayBeFailover && !i.isFinalShutdown()
+	// So does a brief restart whose end a missing log hides.
+	mayBeRestart := i.logged != nil && i.Ending == Undecided && len(i.errors) == 0 && i.Certain().length() < minNotableOutage
+	mayLast := !mayBeFailover && !mayBeRestart && !i.isFinalShutdown()
 	switch {
 	case i.Suppressed:
 		return rankSuppressed
@@ -303,7 +307,7 @@ func (i *Incident) rank() rank {
 		return rankOngoing
 	case i.Ending == Undecided && i.precedesSelection:
 		return rankSeenEarlier
-	case i.Ending == Undecided && mayLast:
+	case i.Ending == Undecided && mayLast && !i.isOvertaken:
 		return rankLastSeen
 	case i.discontinuity != nil && i.discontinuity.isRewind():
 		return rankRewind
@@ -313,6 +317,21 @@ func (i *Incident) rank() rank {
 		return rankEndedHarm
 	}
 	return rankEndedError
+}
+
+// sortWorstFirst sets isOvertaken, and sorts the incidents by worstFirst. An outage whose end no input
+// shows, as when a server log is missing, leads only as the latest news. Otherwise its length counts.
+func sortWorstFirst(incidents []*Incident) {
+	var latest Time
+	for _, i := range incidents {
+		if !i.Suppressed && (i.Impact == ImpactOlderMetadata || i.Impact == ImpactOutage && !i.isBrief()) {
+			latest = max(latest, i.Began.Earliest)
+		}
+	}
+	for _, i := range incidents {
+		i.isOvertaken = i.logged != nil && i.LastSeen < latest
+	}
+	slices.SortStableFunc(incidents, worstFirst)
 }
 
 // worstFirst orders incidents by their rank. Among incidents with an undecided end, the one that

@@ -46,6 +46,33 @@ func TestWorstFirst_ProvenRestorePrecedesEndedOutage(t *testing.T) {
 	}
 }
 
+// The end of the outage is unknown, as when the log of a leader is missing.
+func TestSortWorstFirst_OutageWithoutKnownEnd(t *testing.T) {
+	logged := func(from, lastSeen Time) *Incident {
+		period := Period{Impact: ImpactOutage, Ending: Undecided, Began: inSeconds(from, from), LastSeen: lastSeen * second}
+		return &Incident{Period: period, logged: &loggedOutage{stoppages: []stoppage{{}}}}
+	}
+	ended := func(impact Impact, from, to Time) *Incident {
+		return &Incident{Period: Period{Impact: impact, Ending: Resolved, Began: inSeconds(from, from), Ended: inSeconds(to, to)}}
+	}
+	for name, test := range map[string]struct {
+		open, other *Incident
+		wantsLead   bool
+	}{
+		"after a longer outage":      {logged(200, 220), ended(ImpactOutage, 100, 160), true},
+		"before a longer outage":     {logged(20, 40), ended(ImpactOutage, 100, 160), false},
+		"before a shorter outage":    {logged(20, 40), ended(ImpactOutage, 100, 110), true},
+		"a restart of 2 s, and risk": {logged(200, 202), ended(ImpactData, 100, 160), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			incidents := []*Incident{test.other, test.open}
+			if sortWorstFirst(incidents); (incidents[0] == test.open) != test.wantsLead {
+				t.Errorf("the outage leads: %t, want %t", incidents[0] == test.open, test.wantsLead)
+			}
+		})
+	}
+}
+
 func TestMarkRepeatedEvents_MarksWhatTheLogsShow(t *testing.T) {
 	for _, test := range []struct {
 		name string

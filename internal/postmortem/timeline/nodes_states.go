@@ -255,12 +255,18 @@ func namesAllNodes(logs *logIndex, rosters rosterList) bool {
 		slices.ContainsFunc(logs.byKind[serverlog.RolesStarted], hasMetPeers)
 }
 
+// runsFrom returns the first time, from at on, when n is in service, or endOfTime.
+func (n *nodeHistory) runsFrom(at Time) Time {
+	if n.isOutOfService(at) {
+		return n.lastDowntime(at).end()
+	}
+	return at
+}
+
 // votesFrom returns the first time, from at on, when n runs with the metadata-server role, or
 // endOfTime. A voter that has dropped the role stays a member, but does not vote.
 func (n *nodeHistory) votesFrom(at Time) Time {
-	if n.isOutOfService(at) {
-		at = n.lastDowntime(at).end()
-	}
+	at = n.runsFrom(at)
 	for n.lacksMetadataRoleAt(at) {
 		next := startingBetween(n.ownMessages[serverlog.ServerStarting], at+second, endOfTime)
 		if len(next) == 0 {
@@ -285,9 +291,16 @@ func (n *nodeHistory) lacksMetadataRoleAt(at Time) bool {
 // majorityReturnsAt reports whether fewer than a majority of members can vote at the given time. If
 // so, back is when enough of them have returned, or endOfTime if they never do.
 func (ns *nodeStates) majorityReturnsAt(members []cluster.NodeID, at Time) (back Time, isLost bool) {
+	// A start needs the store. So if more members have started without the role than the store can
+	// spare, it has moved, as after a migration to an external one, and their roles do not matter.
+	returnsAt := (*nodeHistory).votesFrom
+	keepsRole := func(id cluster.NodeID) bool { return !ns.node(id).lacksMetadataRoleAt(ns.node(id).runsFrom(at)) }
+	if len(lists.Filter(members, keepsRole)) < cluster.Majority(len(members)) {
+		returnsAt = (*nodeHistory).runsFrom
+	}
 	var returns []Time // when each member that is down returns
 	for _, id := range members {
-		if back := ns.node(id).votesFrom(at); back > at {
+		if back := returnsAt(ns.node(id), at); back > at {
 			returns = append(returns, back)
 		}
 	}

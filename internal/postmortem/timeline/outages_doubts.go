@@ -47,6 +47,7 @@ func longerThanBrief(spans []Interval) []Interval {
 func (cv *clusterView) findDisturbances(trouble []Interval, partitions []Partition) []Interval {
 	trouble = slices.Clone(trouble)
 	var restarts []Interval
+	var allBack Time // when the last of restarts ended
 	for _, d := range cv.downtimes {
 		until := cmp.Or(max(d.To, d.ReadyTime), cv.node(d.node).RemovedBy)
 		span := Interval{From: cmp.Or(d.lastAlive, d.From), To: until}
@@ -54,10 +55,10 @@ func (cv *clusterView) findDisturbances(trouble []Interval, partitions []Partiti
 		case d.Cause != Stopped || d.FailedStarts > 0:
 			trouble = append(trouble, span)
 		case d.To != 0:
-			if last := len(restarts) - 1; last >= 0 && min(restarts[last].To, span.To) > span.From+briefDowntime {
+			if min(allBack, span.To) > span.From+briefDowntime {
 				trouble = append(trouble, span)
 			}
-			restarts = append(restarts, span)
+			restarts, allBack = append(restarts, span), max(allBack, span.To)
 		}
 	}
 	trouble = longerThanBrief(trouble)

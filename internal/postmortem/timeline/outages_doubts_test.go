@@ -75,13 +75,14 @@ func TestApplyDoubts_EndOfARetry_Decisions(t *testing.T) {
 // N3 is restarted at 20 s, and N2 is down from 50 to 90 s.
 func TestFindMetadataQuorumLosses_Decisions(t *testing.T) {
 	const restart = "20 stop; 22 start; 22 is N3:2; "
-	for _, test := range []struct{ name, n3, want string }{
-		{"N3 votes", restart + "22 ready", ""},
-		{"N3 has dropped the role", restart + "22 demoted", "50-90"},
-		{"N3 gets the role back", restart + "22 demoted; 68 stop; 70 start; 70 is N3:3; 70 ready", "50-70"},
+	for _, test := range []struct{ name, n2, n3, want string }{
+		{"N3 votes", "ready", restart + "22 ready", ""},
+		{"N3 has dropped the role", "ready", restart + "22 demoted", "50-90"},
+		{"N3 gets the role back", "ready", restart + "22 demoted; 68 stop; 70 start; 70 is N3:3; 70 ready", "50-70"},
+		{"both start without the role, after a migration", "demoted", restart + "22 demoted", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			tl := scriptedTrio(t, "", "50 stop; 90 start; 90 is N2:2; 90 ready", test.n3)
+			tl := scriptedTrio(t, "", "50 stop; 90 start; 90 is N2:2; 90 "+test.n2, test.n3)
 			if got := strings.Join(lists.Map(tl.MetadataQuorumLosses, scriptInterval), ", "); got != test.want {
 				t.Errorf("MetadataQuorumLosses = %q, want %q", got, test.want)
 			}

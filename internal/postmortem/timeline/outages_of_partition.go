@@ -130,7 +130,8 @@ func (pa *partitionAnalyzer) analyzePartition(id uint32) Partition {
 		first := leaderships[0]
 		hasEarlierDowntime := countBefore(pa.downtimes, first.From) > 0
 		mayHavePredecessor := first.epoch > firstEpoch
-		lacksProcess := len(pa.goneBy) > 0 || pa.beginsWithRestart // which may have been that predecessor
+		hasLateLog := pa.lateLogsSince > pa.logs.from+timeTolerance && hasEarlierDowntime
+		lacksProcess := len(pa.goneBy) > 0 || pa.beginsWithRestart || hasLateLog // which may have been that predecessor
 		if mayHavePredecessor && (pa.logsCoverStart && hasEarlierDowntime || !pa.logsCoverStart && lacksProcess) {
 			partition.Unknown = []Interval{{From: pa.logs.from, To: first.From}}
 		}

@@ -76,7 +76,7 @@ func pruneIncidents(incidents []*Incident, span Interval) (selected, seenLater [
 	for _, incident := range selected {
 		incident.precedesSelection = incident.LastSeen != 0 && incident.LastSeen < span.From
 	}
-	slices.SortStableFunc(selected, worstFirst)
+	sortWorstFirst(selected)
 	return selected, seenLater
 }
 

@@ -28,7 +28,9 @@ const (
 	cutDelay = 10 * time.Second
 	// minPrintedOutage is the shortest outage whose bounds a report prints, unless it is the worst.
 	minPrintedOutage = 5 * serverlog.Second
-	forever          = timeline.Time(math.MaxInt64)
+	// maxParagraphWords limits the first paragraph, so that it can be pasted into a post-mortem.
+	maxParagraphWords = 110
+	forever           = timeline.Time(math.MaxInt64)
 )
 
 // With fewer server logs, a timeline knows less, but never contradicts the one of all logs. The log
@@ -85,6 +87,11 @@ func compareParts(t *testing.T, logs []datedLog) (compared int) {
 				// been replaced. With the log of its successor, that message is ignored.
 				if path.Dir(log.Name) != "server-logs/slow-start" {
 					violations = append(violations, contradictedOutages(part, whole)...)
+				}
+				for _, told := range []*timeline.Timeline{whole, part} {
+					if words := len(strings.Fields(told.Headline + " " + told.Summary.Remarks)); words > maxParagraphWords {
+						violations = append(violations, fmt.Sprintf("%d words begin with: %s", words, told.Headline))
+					}
 				}
 				for _, found := range violations {
 					t.Errorf("%s %s: %s", form, path.Base(log.Name), found)

@@ -1526,3 +1526,8 @@
 - run: timeline outages/disk-lost-while-peer-is-stopped.tar.zst/logs/n1.log outages/disk-lost-while-peer-is-stopped.tar.zst/logs/n3.log outages/disk-lost-while-peer-is-stopped.tar.zst/logs/n4.log
   exit: [0]
   says: ['for 47 to 69 s: At least partitions 1-3 were unavailable', 'ended at 05:01:19']
+
+# Without the log of n3, the stop for the backup has no known end. The restore still leads.
+- run: timeline ../../../../snapshots/examples/restore.tar.gz/n1.log ../../../../snapshots/examples/restore.tar.gz/n2.log
+  exit: [0]
+  json: {incidents.0.impact: older-metadata}
