@@ -163,3 +163,33 @@ func TestNew_KeepsPodsUnderTheirService(t *testing.T) {
 		})
 	}
 }
+
+// The same holds for planned-cluster-broken, if a manifest lists pods by their names.
+func TestNew_KeepsPodsOfTheirStatefulSet(t *testing.T) {
+	const manifest = `apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: acme}
+spec:
+  serviceName: acme-pods
+  replicas: 2
+  template:
+    spec:
+      containers:
+        - name: restate
+          image: restatedev/restate:1.8.1
+          env:
+            - {name: RESTATE_ROLES, value: '["worker"]'}
+            - {name: RESTATE_METADATA_CLIENT__ADDRESSES, value: '["http://acme-1.acme-pods:5122"]'}
+`
+	file := filepath.Join(t.TempDir(), "manifest.yaml")
+	if err := os.WriteFile(file, []byte(manifest), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	captures, err := load.Find(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := redact.New(captures[0], "test"); err != nil {
+		t.Errorf("New() returned %v, want a copy", err)
+	}
+}

@@ -33,13 +33,16 @@ func (r *rewriter) learnContainers(configs []*serverconfig.Server) {
 				r.envFiles = append(r.envFiles, name)
 			}
 		}
-		for _, pod := range config.PodHosts() {
-			r.learnHost(false, pod)
-		}
-		// A rule asks whether a list leads to such pods. The manifest does not define the name of their
-		// Service, so a pseudonym would lead nowhere.
-		if roles, _ := config.Roles(); config.Container.IsOperated && !slices.Contains(roles, cluster.RoleMetadataServer) {
-			r.kept[serverconfig.OperatorService] = true
+		// A rule asks whether a list leads to such pods. The manifest defines neither their names nor that of
+		// their Service, so a pseudonym would lead nowhere.
+		roles, _ := config.Roles()
+		hasFixedNames := config.Container.IsOperated && !slices.Contains(roles, cluster.RoleMetadataServer)
+		for _, host := range config.PodHosts() {
+			r.learnHost(false, host)
+			pod, _, _ := strings.Cut(host, ".")
+			if r.pods[pod] = true; hasFixedNames {
+				r.kept[pod], r.kept[serverconfig.OperatorService] = true, true
+			}
 		}
 		host, _ := config.Get("advertised-host").(string)
 		address, _ := config.Get("advertised-address").(string)
