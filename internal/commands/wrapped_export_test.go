@@ -30,6 +30,7 @@ func TestCheck_FindsFailedExportInsideLongJSON(t *testing.T) {
 		"Ansible, an unreachable host": {`"plays": [{"hosts": {"n1": {"msg": "no route", "unreachable": true}}}]`, 3},
 		"AWS Systems Manager":          {`"results": [{"StandardErrorContent": "refused"}]`, 3},
 		"a message at the top":         {`"message": "refused"`, 3},
+		"the log of another program":   {`"data": [{"level": "info", "msg": "ready", "errors": 0, "stderr": "", "failed": false}]`, 0},
 		"the nodes of Kubernetes":      {`"items": [{"conditions": [{"message": "no error", "type": "error"}]}]`, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

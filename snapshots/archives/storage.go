@@ -71,7 +71,7 @@ func (s *storage) add(source io.Reader, fitsInMemory func() bool) (content, erro
 	if s.file != nil {
 		return s.appendToFile(buffer, source)
 	}
-	if !fitsInMemory() {
+	if s.memoryBytes >= maxMemoryWithoutFile || !fitsInMemory() { // other archives may be opened meanwhile
 		return content{}, noRoomError(fmt.Errorf("%w, and the limit in memory is 512 MiB", safefile.StripPath(s.fileErr)))
 	}
 	kept, err := io.ReadAll(io.MultiReader(buffer, source)) // a buffer that doubles would take twice as much

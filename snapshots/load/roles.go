@@ -227,27 +227,42 @@ func isFailedOutput(name string, head []byte) bool {
 }
 
 // isDataInJSON reports whether content is one JSON value that cannot be an error message: it is too
-// long for a plain one, and has no field for an error, a stack trace or the error output of a command.
-// A field "message" counts only at the top level, because each condition in Kubernetes has one. JSON
-// lines do not count, because etcdctl logs its retries in that form.
+// long for a plain one, and has no field that reports a failure. JSON lines do not count, because
+// etcdctl logs its retries in that form.
 func isDataInJSON(content []byte) bool {
 	const maxErrorSize = 2 << 10
 	if len(content) <= maxErrorSize || !json.Valid(content) {
 		return false
 	}
 	decoder := jsontext.NewDecoder(bytes.NewReader(content), json.DefaultOptionsV1())
+	key, depth := "", 0 // of the field whose value is the next token
 	for token, err := decoder.ReadToken(); err == nil; token, err = decoder.ReadToken() {
-		depth := decoder.StackDepth()
-		if kind, count := decoder.StackIndex(depth); kind == '{' && count%2 == 1 { // the token is a key
-			if key := token.String(); errorFieldPattern().MatchString(key) || depth == 1 && strings.EqualFold(key, "message") {
-				return false
-			}
+		if key != "" && reportsFailure(key, token, depth == 1) {
+			return false
+		}
+		key, depth = "", decoder.StackDepth()
+		if kind, count := decoder.StackIndex(depth); kind == '{' && count%2 == 1 {
+			key = token.String()
 		}
 	}
 	return true
 }
 
-var errorFieldPattern = text.LazyRegexp(`(?i)error|stderr|exception|trace$|^msg$`)
+// reportsFailure reports whether a field of JSON, whose value begins with the given token, is an error, a
+// stack trace or the error output of a command. Below the top level, it must have content, and a message
+// does not count, because logs and the conditions of Kubernetes have one. Ansible sets a flag beside it.
+func reportsFailure(key string, value jsontext.Token, isTopLevel bool) bool {
+	switch kind := value.Kind(); {
+	case isTopLevel:
+		return errorFieldPattern().MatchString(key) || strings.EqualFold(key, "message") || strings.EqualFold(key, "msg")
+	case kind == 't':
+		return key == "failed" || key == "unreachable"
+	default:
+		return (kind == '{' || kind == '"' && value.String() != "") && errorFieldPattern().MatchString(key)
+	}
+}
+
+var errorFieldPattern = text.LazyRegexp(`(?i)error|stderr|exception|trace$`)
 
 // prosePattern matches the beginning of prose, colored text or HTML. Neither a comment in JSON nor the
 // markup of a template begins in this way.

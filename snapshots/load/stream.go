@@ -1,7 +1,6 @@
 package load
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -14,16 +13,15 @@ import (
 	"restate-lint/snapshots/base/safefile"
 )
 
-// Limits on the bytes that are buffered from standard input or from a pipe.
-const (
-	maxStdinSize = 1 << 30
-	// maxStdinWithoutFile applies instead if no temporary file can be created.
-	maxStdinWithoutFile = 256 << 20
-)
+// maxStdinSize is the maximum number of bytes that are buffered from standard input or from a pipe.
+const maxStdinSize = 1 << 30
 
 // streamChunkSize is the size in bytes of the pieces in which a stream is buffered in memory. One
-// growing buffer would need more than twice as much. A longer stream goes to a temporary file.
+// growing buffer would need more than twice as much.
 const streamChunkSize = 16 << 20
+
+// maxStreamInMemory is the number of bytes above which a stream goes to a temporary file.
+const maxStreamInMemory = 8 * streamChunkSize
 
 // A streamFS is a file system with one file, which holds the buffered content of standard input or
 // of a pipe, so that it can be read repeatedly.
@@ -37,22 +35,22 @@ type streamFS struct {
 // readStream reads the stream to its end, and returns a file system that contains the data as a
 // file with the given name. It returns an error if the stream is longer than limit bytes.
 func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
-	first, err := io.ReadAll(io.LimitReader(in, min(limit+1, streamChunkSize)))
-	s := &streamFS{name, chunks{first}, int64(len(first))}
-	if err == nil && len(first) == streamChunkSize {
-		if file, fileErr := archives.CreateTemporaryFile(); fileErr == nil {
+	in = io.LimitReader(in, limit+1)
+	head, size, err := readChunks(io.LimitReader(in, maxStreamInMemory+1))
+	s := &streamFS{name, head, size}
+	if err == nil && size > maxStreamInMemory {
+		var file *os.File
+		if file, err = archives.CreateTemporaryFile(); err == nil {
 			s.content = file
-			s.size, err = io.Copy(file, io.LimitReader(io.MultiReader(bytes.NewReader(first), in), limit+1))
-		} else {
-			limit = min(limit, maxStdinWithoutFile)
-			s.content, s.size, err = readChunks(first, io.LimitReader(in, limit+1-s.size))
+			s.size, err = io.Copy(file, io.MultiReader(io.NewSectionReader(head, 0, size), in))
+		}
+		if err != nil {
+			err = fmt.Errorf("more than 128 MiB need a temporary file (%w): set TMPDIR, or save the input to a file and pass its path",
+				safefile.StripPath(err))
 		}
 	}
 	if err == nil && s.size > limit {
-		err = safefile.TooLargeError(limit)
-	}
-	if err != nil && s.size > 0 {
-		err = fmt.Errorf("%w: save the input to a file and pass its path", err)
+		err = fmt.Errorf("%w: save the input to a file and pass its path", safefile.TooLargeError(limit))
 	}
 	return s, err
 }
@@ -60,16 +58,17 @@ func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
 // chunks holds a stream in at least one piece. All but the last have streamChunkSize bytes.
 type chunks [][]byte
 
-// readChunks returns the whole first chunk followed by the content of rest, and their total size.
-func readChunks(first []byte, rest io.Reader) (all chunks, size int64, err error) {
-	for all, size = (chunks{first}), streamChunkSize; err == nil; {
-		chunk := make([]byte, streamChunkSize)
-		var n int
-		n, err = io.ReadFull(rest, chunk)
-		all, size = append(all, chunk[:n]), size+int64(n)
-	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = nil
+// readChunks reads in to its end, and returns its content and its size in bytes.
+func readChunks(in io.Reader) (all chunks, size int64, err error) {
+	chunk, err := io.ReadAll(io.LimitReader(in, streamChunkSize))
+	for all, size = (chunks{chunk}), int64(len(chunk)); err == nil && len(chunk) == streamChunkSize; {
+		chunk = make([]byte, streamChunkSize)
+		n, readErr := io.ReadFull(in, chunk)
+		if !errors.Is(readErr, io.EOF) && !errors.Is(readErr, io.ErrUnexpectedEOF) {
+			err = readErr
+		}
+		chunk = chunk[:n]
+		all, size = append(all, chunk), size+int64(n)
 	}
 	return all, size, err
 }

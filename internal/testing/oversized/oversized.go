@@ -61,7 +61,7 @@ const (
 // Inputs has one entry for each limit, and for each kind of file that shares it.
 var Inputs = []Input{
 	{"standard input", "1 GiB", "check -", "input", true, padded(nodes, 1<<30)},
-	{"standard input" + withoutTemporaryDir, "256 MiB", "check -", "input", true, padded(nodes, 256*mib)},
+	{"standard input" + withoutTemporaryDir, "128 MiB", "check -", "input", true, padded(nodes, 128*mib)},
 	{"JSON value", "64 MiB", check, logsFile, true, join(text(logsStart+`],"x":"`), repeat("x", 64*mib), text(`"}`))},
 	{"JSON levels", "256", check, logsFile, false, join(text(logsStart+`],"x":`), repeat("[", 257), repeat("]", 257), text("}"))},
 	{"JSON elements", "131,072", check, logsFile, true, join(text(logsStart), numbered(`[%d,{"chain":[]}],`, 1<<17), text("[]]}"))},
