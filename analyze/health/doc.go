@@ -45,7 +45,7 @@
 // on the overall availability. unassessed.go explains a capture that allows no assessment.
 //
 // Given a Status, stop_*.go decide whether nodes may stop, beginning with [Status.Decide].
-// [Status.JudgeStart] decides whether a node would find the metadata store at its next start.
+// [Status.JudgeList] decides whether a node would find the metadata store at its next start.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package health

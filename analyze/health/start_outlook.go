@@ -35,18 +35,18 @@ type ServerChange struct {
 	Removed, Demoted []cluster.NodeID
 }
 
-// A Start is the result of Status.JudgeStart.
+// A Start is the result of Status.JudgeList.
 type Start struct {
 	Outlook StartOutlook
 	// NonServers are the listed nodes that would respond without a metadata server, in ascending order.
 	NonServers []cluster.NodeID
 }
 
-// JudgeStart decides whether the registered node id would start after the given change, with list as
+// JudgeList decides whether the registered node id would start after the given change, with list as
 // its metadata-client.addresses. It is the only judge of such a list: the rule that reports it, and
 // through that rule every gate, takes its answer from here. See sim.MetadataAddresses for how Restate
 // uses the list.
-func (st *Status) JudgeStart(id cluster.NodeID, list sim.MetadataAddresses, change ServerChange) Start {
+func (st *Status) JudgeList(id cluster.NodeID, list sim.MetadataAddresses, change ServerChange) Start {
 	demoted := change.Demoted
 	hasOwnServer := st.evidence.StartsWithMetadataServer(id) && !slices.Contains(demoted, id)
 	if !hasOwnServer {
@@ -77,7 +77,7 @@ func (st *Status) MayBeDownForAddresses() (ids []cluster.NodeID) {
 		return nil
 	}
 	for id, list := range st.evidence.MetadataAddresses() {
-		if len(st.JudgeStart(id, list, ServerChange{}).NonServers) > 0 {
+		if len(st.JudgeList(id, list, ServerChange{}).NonServers) > 0 {
 			ids = lists.SortedUnion(ids, lists.Filter(list.Servers, st.IsUnresponsive))
 		}
 	}

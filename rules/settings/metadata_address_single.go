@@ -96,7 +96,7 @@ func findFaultyLists(pass *diagnosis.Pass, members []cluster.NodeID) (faulty []f
 		}
 		list := faultyList{
 			node: node, pos: setting.Pos(), servers: lists.Without(own.Servers, []cluster.NodeID{node.ID}),
-			Start: pass.Health.JudgeStart(node.ID, own, health.ServerChange{}),
+			Start: pass.Health.JudgeList(node.ID, own, health.ServerChange{}),
 		}
 		// A list that has all members cannot be improved, even if they are few or down.
 		dependsOnOne := isClient && len(own.Servers) == 1 && own.LeadToServerWithout(own.Servers...) == sim.No

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/health/durability"
 	"restate-lint/analyze/health/integrity"
 	"restate-lint/analyze/health/sim"
@@ -138,9 +139,10 @@ func neededRolesLost(
 		})
 	}
 	lost := make(map[cluster.NodeID][]cluster.Role)
-	for _, node := range dropping(cluster.RoleMetadataServer) {
+	servers := dropping(cluster.RoleMetadataServer)
+	for _, node := range servers {
 		// a migration to an external store ends by dropping the role
-		if node.IsMetadataMember() && !pass.Health.Evidence().MigratingMetadata {
+		if (node.IsMetadataMember() || strandsClient(pass.Health, node, servers)) && !pass.Health.Evidence().MigratingMetadata {
 			lost[node.ID] = append(lost[node.ID], cluster.RoleMetadataServer)
 		}
 	}
@@ -169,4 +171,16 @@ func neededRolesLost(
 		}
 	}
 	return lost
+}
+
+// strandsClient reports whether another node lists server, and could not start at all once server and
+// the others of demoted run without the metadata-server role.
+func strandsClient(status *health.Status, server *snapshots.Node, demoted []*snapshots.Node) bool {
+	change := health.ServerChange{Demoted: snapshots.NodeIDs(demoted)}
+	for id, list := range status.Evidence().MetadataAddresses() {
+		if id != server.ID && slices.Contains(list.Servers, server.ID) && status.JudgeList(id, list, change).Outlook == health.StartMustFail {
+			return true
+		}
+	}
+	return false
 }

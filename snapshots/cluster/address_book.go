@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -51,8 +52,9 @@ func (b *AddressBook[Server]) Resolve(address Endpoint, clientNamespace string) 
 		return servers
 	}
 	name, namespace := address.splitNamespace()
+	isInNamespace := func(own string) bool { return cmp.Or(own, clientNamespace) == namespace }
 	if namespace != "" {
-		return b.podsNamed(name, address.Port, func(own string) bool { return own == namespace || own == "" })
+		return b.podsNamed(name, address.Port, func(own string) bool { return isInNamespace(own) || own+clientNamespace == "" })
 	}
 	// The order is that of a pod's search domains: first its own namespace, and then "svc".
 	if servers := b.podsNamed(name, address.Port, func(own string) bool {
@@ -60,8 +62,10 @@ func (b *AddressBook[Server]) Resolve(address Endpoint, clientNamespace string) 
 	}); servers != nil {
 		return servers
 	}
-	name, namespace, _ = strings.CutLast(name, ".")
-	return b.podsNamed(name, address.Port, func(own string) bool { return own == namespace && own != "" })
+	if name, namespace, _ = strings.CutLast(name, "."); namespace == "" {
+		return nil
+	}
+	return b.podsNamed(name, address.Port, isInNamespace)
 }
 
 // podsNamed returns the pods with the given short name and port whose namespace satisfies

@@ -28,6 +28,9 @@ func TestAddressBook_Resolve_Decisions(t *testing.T) {
 		{"short names: the Service at another port", short, "svc-a:8080", "", ""},
 		{"short names: the full name of the Service", short, "svc-a.work.svc.cluster.local", "", "a-0 a-1"},
 		{"short names: the full name of a pod", short, "a-1.svc-a.work.svc", "", "a-1"},
+		{"short names: the Service in the client's namespace", short, "svc-a.work.svc", "work", "a-0 a-1"},
+		{"short names: the Service with only that namespace", short, "svc-a.work", "work", "a-0 a-1"},
+		{"short names: the Service in another namespace", short, "svc-a.other.svc", "work", ""},
 		{"short names: the name of a pod alone", short, "a-1", "", ""},
 		{"short names: a domain that may be a namespace", short, "svc-a.org", "", ""},
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"net"
 	"slices"
 
@@ -56,19 +57,20 @@ func (e *ClusterEvidence) MetadataAddresses() map[cluster.NodeID]MetadataAddress
 			reported[setting.Node] = list
 		}
 	}
-	return e.MatchMetadataAddresses(reported)
+	return e.MatchMetadataAddresses(reported, nil)
 }
 
 // MatchMetadataAddresses evaluates the given values of metadata-client.addresses, which are keyed by
 // the node that has the value. The result is empty if the metadata store is external, because the
-// setting then lists the endpoints of that store.
+// setting then lists the endpoints of that store. namespaces has those of the nodes' pods, as far as a
+// manifest shows them.
 //
 // The address of a removed node is not recorded. So for each removed node, one address that matches
 // no registered node is assumed to have belonged to it. This assumption is made only for a list
 // that also contains the address of a registered node, because any other list may point to a load
 // balancer.
 func (e *ClusterEvidence) MatchMetadataAddresses(
-	values map[cluster.NodeID][]string,
+	values map[cluster.NodeID][]string, namespaces map[cluster.NodeID]string,
 ) map[cluster.NodeID]MetadataAddresses {
 	byNode := make(map[cluster.NodeID]MetadataAddresses)
 	if len(values) == 0 || e.Capture.MetadataStore.IsExternal {
@@ -96,7 +98,7 @@ func (e *ClusterEvidence) MatchMetadataAddresses(
 	}
 	for id, list := range values {
 		own, _ := cluster.ParseEndpoint(e.Capture.Nodes.Get(id).Address)
-		byNode[id] = matchAddresses(list, &book, own.Namespace(), tombstones)
+		byNode[id] = matchAddresses(list, &book, cmp.Or(own.Namespace(), namespaces[id]), tombstones)
 	}
 	return byNode
 }

@@ -19,7 +19,7 @@ import (
 
 // This file decides whether the remaining nodes can still start after a metadata server has left, or
 // after a node has dropped a role. That depends on their setting metadata-client.addresses: see
-// health.Status.JudgeStart.
+// health.Status.JudgeList.
 
 // applyManifest replaces the captured list of addresses of each node whose list a manifest shows.
 // servers has the definition with which the manifest starts each node.
@@ -27,8 +27,11 @@ import (
 // If the manifest takes a list from elsewhere, such as a secret, the captured list may or may not stay.
 // It can then still block the change, but no longer proves that the change is harmless.
 func (r *removalChecker) applyManifest(servers map[cluster.NodeID]*serverconfig.Server) {
-	values := make(map[cluster.NodeID][]string)
+	values, namespaces := make(map[cluster.NodeID][]string), make(map[cluster.NodeID]string)
 	for id, server := range servers {
+		if hosts := server.PodHosts(); len(hosts) > 0 {
+			namespaces[id] = cluster.Endpoint{Host: hosts[0]}.Namespace()
+		}
 		if list, isShown := server.MetadataAddresses(); isShown {
 			values[id] = list
 		} else if captured, ok := r.addresses[id]; ok {
@@ -36,7 +39,7 @@ func (r *removalChecker) applyManifest(servers map[cluster.NodeID]*serverconfig.
 			r.addresses[id] = captured
 		}
 	}
-	for id, planned := range lists.SortedEntries(r.status.Evidence().MatchMetadataAddresses(values)) {
+	for id, planned := range lists.SortedEntries(r.status.Evidence().MatchMetadataAddresses(values, namespaces)) {
 		before := r.judgeStart(id).Outlook
 		r.addresses[id], r.listedInManifest = planned, append(r.listedInManifest, id)
 		if after := r.judgeStart(id).Outlook; before >= health.StartCanFail && after < health.StartCanFail {
@@ -51,7 +54,7 @@ func (r *removalChecker) applyManifest(servers map[cluster.NodeID]*serverconfig.
 // alsoRemoved.
 func (r *removalChecker) judgeStart(id cluster.NodeID, alsoRemoved ...cluster.NodeID) health.Start {
 	change := health.ServerChange{Removed: slices.Concat(r.removed, alsoRemoved), Demoted: r.demoted}
-	return r.status.JudgeStart(id, r.addresses[id], change)
+	return r.status.JudgeList(id, r.addresses[id], change)
 }
 
 // nodesWithOutlook returns, in ascending order, the staying nodes whose start after the change has the

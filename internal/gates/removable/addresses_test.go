@@ -278,6 +278,7 @@ func TestAddressBlocker_Manifest_Decisions(t *testing.T) {
 		{"a variable replaces good lists", ids{1, 2}, "${ADDRESSES}", ids{2, 3}, yes(allNodes, "")},
 		{"a variable replaces harmful lists", ids{1, 5}, "${ADDRESSES}", all, replaces(allNodes)},
 		{"a list is malformed", ids{1, 5}, strings.TrimSuffix(listOf(1, 2), "]"), all, addressOutcome{answer: health.Undecided}},
+		{"another value is invalid", ids{1, 2}, listOf(1, 2) + "', RESTATE_FORCE_NODE_ID: 'N1", all, addressOutcome{answer: health.Undecided}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			capture := given.Cluster(t, drained(5), listsAddresses(t, row.captured...))

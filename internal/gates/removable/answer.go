@@ -62,7 +62,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 			" already removed, but the capture does not show whether anything still references " +
 			wording.Plural(len(r.Nodes), "it.", "them.")
 	case r.RoleChange != nil && len(r.RoleChange.unmatchedClients) > 0:
-		return health.Undecided, "the capture does not show where metadata-client.addresses of " +
+		return health.Undecided, "the input does not show where metadata-client.addresses of " +
 			r.nameServers(r.RoleChange.unmatchedClients...) + " leads."
 	case len(nodes[RemovalUndecided]) > 0 && !r.lacksOnlyLiveState:
 		undecided := wording.JoinOr(nodes[RemovalUndecided])
@@ -163,6 +163,8 @@ func (r *RemovalReport) describeRestart(restarts *restartDecision) string {
 		problem = "may not be safe"
 	case restarts.Obstacle == health.PredictedOutage:
 		problem = "would cause an outage now"
+	case restarts.Obstacle == health.CannotRestart:
+		problem = "would not come back intact"
 	case restarts.Answer == health.Wait:
 		problem = "has to wait until the cluster has recovered"
 	}

@@ -99,8 +99,8 @@ func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (m
 		switch {
 		case err != nil:
 			return match, err
-		case isStarted && owner.HasInvalidValue(owner.MetadataAddressesKey(), owner.Release()):
-			return match, fmt.Errorf("it gives %v an invalid %s", node.ID, owner.MetadataAddressesKey())
+		case isStarted && firstInvalidSetting(owner) != "":
+			return match, fmt.Errorf("it gives %v an invalid %s", node.ID, firstInvalidSetting(owner))
 		case isStarted:
 			match.Started = append(match.Started, node.ID)
 			match.servers[node.ID] = owner
@@ -115,6 +115,17 @@ func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (m
 		return match, errors.New("no registered node has a name that the manifest would give it")
 	}
 	return match, nil
+}
+
+// firstInvalidSetting returns a setting of server whose value Restate rejects at startup, or "". It
+// leaves the roles to compareRoles.
+func firstInvalidSetting(server *serverconfig.Server) string {
+	for setting := range server.All() {
+		if setting != "roles" && server.HasInvalidValue(setting, server.Release()) {
+			return setting
+		}
+	}
+	return ""
 }
 
 // compareRoles compares the roles of a registered node with those of the server that starts it in

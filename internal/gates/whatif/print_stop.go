@@ -153,7 +153,7 @@ func restartAdvice(result *WhatIf) string {
 			staysAvailable = result.Before.Describe(result.Before.Find(health.NodesUnconnected)).String()
 		}
 		return wording.If(len(result.AssumedDown) > 1, "at least one of ") + nodes +
-			" would not come back from a restart. " + staysAvailable
+			" would not come back intact from a restart. " + staysAvailable
 	case health.Recovering:
 		return "do not stop " + nodes + " yet. " + result.Before.DescribeWait(result.Causes[0])
 	case health.StoreDefect:

@@ -159,7 +159,7 @@ func describeObstacle(status *health.Status, reason health.Reason) string {
 		return nodes + " may be in a crash loop. Wait until " + wording.Plural(count, "it has", "each has") +
 			" run for a minute. If it exits again, read its server log."
 	case health.GroundCannotRestart:
-		return "The node would not come back. Correct its configuration file first, as `check` says. " +
+		return "The node would not come back intact. Correct its configuration file first, as `check` says. " +
 			"If only a restart can apply that fix, and nothing else is listed here, restart it by hand with the fix."
 	case health.GroundUnchecked:
 		return "Get a capture that can be checked completely. `check` says why this one cannot."
