@@ -36,6 +36,7 @@ func reversed(id cluster.NodeID) cluster.NodeID {
 // nodeIDContexts match the text that holds node ids. Every number in a match's first group is one.
 var nodeIDContexts = []*regexp.Regexp{
 	regexp.MustCompile(`\bN(\d+)\b`),
+	regexp.MustCompile(`"force-node-id", ?"value": ?"(\d+)`),
 	regexp.MustCompile(`"(?:nodeset|replica_set)\\?": ?\[([\d,\s]*)\]`),
 	regexp.MustCompile(`"(?:current_generation|node_id|sequencer)\\?": ?\[\s*(\d+)`),
 	regexp.MustCompile(`\[\s*(\d+),\s*(?:\{\s*"Node"|"Tombstone")`),
@@ -48,8 +49,8 @@ var bareNumber = regexp.MustCompile(`"[^"]*"|\d+`)
 // reverseNodeIDs applies reversed to all node ids in the text or the name of a captured file.
 func reverseNodeIDs(text string) string {
 	for i, context := range nodeIDContexts {
-		if i > 0 && !strings.Contains(text[:min(len(text), 200)], `"version"`) {
-			break // only documents of the metadata store have ids without the prefix N
+		if i > 1 && !strings.Contains(text[:min(len(text), 200)], `"version"`) {
+			break // the other contexts belong to the documents of the metadata store
 		}
 		text = context.ReplaceAllStringFunc(text, func(match string) string {
 			at := context.FindStringSubmatchIndex(match)

@@ -47,15 +47,11 @@ type newProblem struct {
 	captures []string
 }
 
-// collectNewProblems collects the problems of the given entries that have no golden file yet.
-func collectNewProblems(style page.Options, entries ...*checkreport.Entry) *newProblems {
-	problems := &newProblems{
+// collectNewProblems returns an empty collection, whose text will have the given style.
+func collectNewProblems(style page.Options) *newProblems {
+	return &newProblems{
 		style: style, byTitle: make(map[problemKey]*newProblem), bySeries: make(map[problemKey]*newProblem),
 	}
-	for _, e := range entries {
-		problems.add(e)
-	}
-	return problems
 }
 
 // add collects the unsuppressed errors, warnings and possible losses of data of the capture in c,
