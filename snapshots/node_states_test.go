@@ -75,6 +75,7 @@ func TestNode_IsMetadataMember(t *testing.T) {
 	}{
 		"member":                    {&Node{MetadataServerState: "member", Release: recent}, true},
 		"no state, old release":     {&Node{Roles: metadataRole}, true},
+		"no state, unread location": {&Node{Roles: metadataRole, Unread: FieldLocation}, true},
 		"no state, recent release":  {&Node{Roles: metadataRole, Release: recent}, false},
 		"no state, other role":      {&Node{Roles: workerRole}, false},
 		"standby":                   {&Node{Roles: metadataRole, MetadataServerState: "standby"}, false},

@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
@@ -35,9 +36,13 @@ func TestSettingsDiffer_ReloadedSettings_Decisions(t *testing.T) {
 	frozen := given.Epoch(func(e *snapshots.Epoch) { e.PlacementFreeze = new(snapshots.Freeze) })
 	frozenLeader := given.Epoch(func(e *snapshots.Epoch) { e.LeadershipFreeze = new(snapshots.Freeze) })
 	noSnapshot := given.All(given.TrimPoint(100), given.NoRepository)
-	listedStandby := func(list string) given.Fact {
+	listedStandby := func(listed ...cluster.NodeID) given.Fact {
+		list, err := json.Marshal(lists.Map(listed, func(id cluster.NodeID) string { return string(given.Cluster(t).Nodes.Get(id).Address) }))
+		if err != nil {
+			t.Fatal(err)
+		}
 		return given.All(given.Metadata("standby", 3, 5), given.LacksRole("metadata-server", 5),
-			given.Reloaded(evidence.SettingMetadataAddresses, list, 5), without("metadata-server", 3))
+			given.Reloaded(evidence.SettingMetadataAddresses, string(list), 5), without("metadata-server", 3))
 	}
 	for _, row := range []struct {
 		name string
@@ -83,8 +88,8 @@ func TestSettingsDiffer_ReloadedSettings_Decisions(t *testing.T) {
 
 		{"voter", without("metadata-server", 3), []string{"N3 roles"}},
 		{"standby", given.All(given.Metadata("standby", 3), without("metadata-server", 3)), nil},
-		{"standby that a client lists alone", listedStandby(`["http://n3:5122/"]`), []string{"N3 roles"}},
-		{"standby that a client lists beside a voter", listedStandby(`["http://n1:5122/","http://n3:5122/"]`), nil},
+		{"standby that a client lists alone", listedStandby(3), []string{"N3 roles"}},
+		{"standby that a client lists beside a voter", listedStandby(1, 3), nil},
 		{"former voter beside an external store", given.All(given.ExternalStore, without("metadata-server", 3)), nil},
 
 		{"worker that others can replace", without("worker", 2), nil},

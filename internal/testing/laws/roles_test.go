@@ -120,7 +120,8 @@ func compareWithManifest(t *testing.T, capture *evidence.Capture, role cluster.R
 }
 
 // manifestWithout returns a compose file that starts all nodes of capture with their roles, except
-// that the nodes ids lack the given role.
+// that the nodes ids lack the given role. Its env_file may have the lists of addresses, which a manifest
+// without that file would empty.
 func manifestWithout(t *testing.T, capture *evidence.Capture, role cluster.Role, ids []cluster.NodeID) *evidence.Capture {
 	t.Helper()
 	compose := "services:\n"
@@ -131,7 +132,8 @@ func manifestWithout(t *testing.T, capture *evidence.Capture, role cluster.Role,
 				kept = append(kept, fmt.Sprintf("%q", own))
 			}
 		}
-		compose += fmt.Sprintf("  %v: {image: restatedev/restate, environment: {RESTATE_NODE_NAME: %q, RESTATE_ROLES: '[%s]'}}\n",
+		compose += fmt.Sprintf("  %v: {image: restatedev/restate, env_file: /etc/restate.env, "+
+			"environment: {RESTATE_NODE_NAME: %q, RESTATE_ROLES: '[%s]'}}\n",
 			node.ID, string(node.Name), strings.Join(kept, ","))
 	}
 	manifest, err := load.ReadFS("compose", fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}, "compose.yaml")

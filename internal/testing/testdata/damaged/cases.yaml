@@ -232,10 +232,10 @@
   never: ['no quorum', 'unresponsive']
 
 # An omitted state means member, as up to Restate 1.4. That does not depend on the location.
-- run: whatif --assume-healthy --survey ../../../../snapshots/examples/minimal
+- run: check ../../../../snapshots/examples/minimal
   edit: [{files: nodes_config.json, replace: '"roles": \["admin"', with: '"location": 7, "roles": ["metadata-server", "admin"'}]
   exit: [3]
-  json: {before.metadata.members: 1}
+  json: {captures.0.health.metadata.state: unknown}
   never: ['OUTAGE']
 
 # Without the roles, an omitted storage state does not mean provisioning.
