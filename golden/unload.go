@@ -5,7 +5,9 @@ import (
 	"errors"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots/base/lists"
 )
 
 // A current report keeps its whole capture in memory. This file lets a caller with many captures drop
@@ -44,4 +46,22 @@ func (c *Comparison) Reload(again *Comparison) error {
 	err := again.applyLineage()
 	again.Dir, c.Difference = c.Dir, again.Difference
 	return err
+}
+
+// Condense frees most of the findings of a new report, once the caller has printed them. It keeps the
+// Summary, and one finding without examples of each sort that the conclusion of a report tells apart. Call
+// Detach first.
+func (d *Difference) Condense() {
+	type sort struct {
+		severity                                     lint.Severity
+		isSuppressed, hasRemediation, isPossibleLoss bool
+	}
+	sorts := lists.GroupBy(d.Findings, func(c statediff.FindingChange) sort {
+		return sort{c.Severity, c.Suppressed, c.HasRemediation(), IsNewPossibleLoss(c)}
+	})
+	d.withheldSummary = d.Summary()
+	d.Findings = lists.Map(sorts, func(alike []statediff.FindingChange) statediff.FindingChange {
+		alike[0].Finding.Evidence = nil
+		return alike[0]
+	})
 }

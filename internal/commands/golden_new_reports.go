@@ -81,17 +81,6 @@ func (n *newProblems) add(c *checkreport.Entry) {
 	}
 }
 
-// take is like add, but then drops the examples and the explanations from the findings of a new
-// report, which take most of their memory. The findings must be detached from their capture.
-func (n *newProblems) take(c *checkreport.Entry) {
-	if n.add(c); c.Difference == nil || !c.IsNewReport {
-		return
-	}
-	for _, change := range c.Findings {
-		change.Finding.Evidence, change.Finding.Why = nil, ""
-	}
-}
-
 // record adds the named capture to the entry for the problem with the given identity and title, and
 // returns that entry. It creates the entry if necessary, and the caller must then set its text.
 func (n *newProblems) record(capture, identity, title string) *newProblem {
