@@ -91,8 +91,8 @@ func (r *removalChecker) stayingNodes(match func(cluster.NodeID, sim.MetadataAdd
 	}))
 }
 
-// addAddressBlocker adds a blocker for the nodes that stay, and could then fail to start. Some starts of
-// the nodes exiting would fail, and all starts of the nodes stranded.
+// addAddressBlocker adds a blocker for the remaining nodes that could fail to start after the change.
+// exiting lists the nodes of which some starts would fail, and stranded those of which every start would.
 func addAddressBlocker(blockers *blockerSummaries, exiting, stranded []cluster.NodeID) {
 	message := wording.JoinNonEmpty("; ",
 		wording.If(len(exiting) > 0, wording.JoinAnd(exiting)+" can exit at startup, "+
@@ -219,6 +219,6 @@ func (r *removalChecker) standbyCheck() message.Message {
 	}
 	return message.Nodes(standbys...).Format("{nodes} {keeps|keep} the metadata-server role on standby. "+
 		"A starting standby also asks the voters that it remembers, and can exit if {} was among them. "+
-		"Either drop its role too, or renew its memory: run `restatectl metadata-server add-node {ids}`, "+
+		"Either drop its role too, or update that list of voters: run `restatectl metadata-server add-node {ids}`, "+
 		"and then `restatectl metadata-server remove-node {ids}`.", wording.JoinOr(servers))
 }
