@@ -49,8 +49,8 @@ func (c *Comparison) Reload(again *Comparison) error {
 }
 
 // Condense frees most of the findings of a new report, once the caller has printed them. It keeps the
-// Summary, and one finding without examples of each sort that the conclusion of a report tells apart. Call
-// Detach first.
+// Summary, and one finding for each combination of the properties that decide the last lines of the
+// output, such as the severity. That finding loses its Evidence. Call Detach first.
 func (d *Difference) Condense() {
 	type sort struct {
 		severity                                     lint.Severity

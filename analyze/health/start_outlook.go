@@ -30,7 +30,7 @@ const (
 // A ServerChange is what happens to other nodes, or to the node itself, before a node starts. The
 // zero value stands for the cluster as it was captured.
 type ServerChange struct {
-	// Removed are the nodes that stop for good, and Demoted those that go on running without the
+	// Removed are the nodes that leave the cluster, and Demoted those that keep running without the
 	// metadata-server role.
 	Removed, Demoted []cluster.NodeID
 }
@@ -69,9 +69,10 @@ func (st *Status) JudgeList(id cluster.NodeID, list sim.MetadataAddresses, chang
 	return start
 }
 
-// MayBeDownForAddresses returns, in ascending order, the unresponsive metadata servers that their peers
-// list beside a node without that role. Such a server cannot report its own metadata-client.addresses,
-// and may exit at each start because it has the same list, as the pods of a StatefulSet do.
+// MayBeDownForAddresses returns, in ascending order, the unresponsive metadata servers that may be in a
+// crash loop because of metadata-client.addresses. A node that is down cannot report that setting, but
+// nodes often share it, as the pods of a StatefulSet do. So a server is included if another node's list
+// has both that server and a running node without the metadata-server role.
 func (st *Status) MayBeDownForAddresses() (ids []cluster.NodeID) {
 	if len(st.Unresponsive) == 0 {
 		return nil

@@ -109,9 +109,10 @@ func reloadedSettings(pass *diagnosis.Pass, key string) map[cluster.NodeID]*evid
 	return byNode
 }
 
-// entryAtNextStart returns the one of nodes whose data the server of node would find under the reloaded
-// name, or nil if there is none. That is node itself if name is nil or unchanged. It is an older entry at
-// the same address if a renamed server gets its first name back, as remedies.RestoreNameAction advises.
+// entryAtNextStart returns the entry of the nodes configuration under which a running node would restart,
+// given its reloaded node-name, or nil if it would start without its data. An unset or unchanged name
+// gives its current entry. A renamed node that gets its first name back, as remedies.RestoreNameAction
+// advises, gets its older entry at the same address.
 func entryAtNextStart(nodes []*snapshots.Node, node *snapshots.Node, name *evidence.Setting) *snapshots.Node {
 	// The capture script cuts a value at these characters, because they may delimit a secret.
 	isComparable := node.Name != "" && !strings.ContainsAny(string(node.Name), "@?")

@@ -105,10 +105,11 @@ func (l *LiveState) SettingOf(id cluster.NodeID, key string) *Setting {
 	return lists.FindFirst(l.SettingsOf(key), func(s *Setting) bool { return s.Node == id })
 }
 
-// NodesWithAllSettings returns the set of the nodes that reported their settings, and lost none of
-// those rows. Only on such a node does a missing row mean that the setting has its default. Restate
-// sends the rows in batches of 128, so even an undamaged result can have only some rows of a node.
-// The warning about that goes to standard error, so without a capture record, whole batches prove nothing.
+// NodesWithAllSettings returns the set of the nodes for which the capture has all rows of the settings
+// query. Only on such a node does a missing row mean that the setting has its default.
+//
+// Restate sends the rows in batches of 128, and warns of a lost batch only on standard error. If the capture
+// has no Record of that output, a node whose number of rows is a multiple of 128 is therefore left out.
 func (c *Capture) NodesWithAllSettings() map[cluster.NodeID]bool {
 	nodes := make(map[cluster.NodeID]bool)
 	if c.Live != nil && c.IsFullyCaptured(documents.LiveConfig) {

@@ -248,9 +248,10 @@ func isDataInJSON(content []byte) bool {
 	return true
 }
 
-// reportsFailure reports whether a field of JSON, whose value begins with the given token, is an error, a
-// stack trace or the error output of a command. Below the top level, it must have content, and a message
-// does not count, because logs and the conditions of Kubernetes have one. Ansible sets a flag beside it.
+// reportsFailure reports whether the JSON field key, whose value begins with the given token, shows that a
+// command failed. At the top level, any field for an error or a message does. A nested field must be an
+// error with content, or Ansible's "failed" or "unreachable" set to true. A nested message is not enough,
+// because logs and Kubernetes objects have messages too.
 func reportsFailure(key string, value jsontext.Token, isTopLevel bool) bool {
 	switch kind := value.Kind(); {
 	case isTopLevel:

@@ -319,8 +319,9 @@ func (i *Incident) rank() rank {
 	return rankEndedError
 }
 
-// sortWorstFirst sets isOvertaken, and sorts the incidents by worstFirst. An outage whose end no input
-// shows, as when a server log is missing, leads only as the latest news. Otherwise its length counts.
+// sortWorstFirst sorts the incidents by worstFirst. An outage whose end no input shows ranks as if it
+// might still last, unless another outage or a restore began after it was last seen. In that case,
+// sortWorstFirst sets its isOvertaken, and it ranks by its known length.
 func sortWorstFirst(incidents []*Incident) {
 	var latest Time
 	for _, i := range incidents {

@@ -213,9 +213,9 @@ func (ns *nodeStates) findSkippedTransitions() {
 	}
 }
 
-// findUnansweredReturns records a gap at the end of each log whose writer last took a peer for dead,
-// although that peer has since seen the writer alive. Gossip flows both ways, so the writer would have
-// logged the return of the peer.
+// findUnansweredReturns detects server logs that were cut, and records a gap at their end. In such a
+// log, the node still considers a peer dead, although the peer has since logged that the node is alive.
+// Gossip flows both ways, so a complete log would show the return of the peer.
 func (ns *nodeStates) findUnansweredReturns() {
 	for _, n := range lists.Filter(ns.sortedNodes, func(n *nodeHistory) bool { return n.HasLog }) {
 		last := n.processes[len(n.processes)-1]

@@ -449,7 +449,7 @@ func (n *nodeHistory) hasLoggedWork(from, to Time) bool {
 
 // isWaitingAt reports whether the last process of n to start before the given time had not logged
 // any work by then, and no peer had seen it alive. A process that waits to join the cluster
-// receives no gossip, and so is no witness.
+// receives no gossip, and so cannot observe other nodes.
 func (n *nodeHistory) isWaitingAt(at Time) bool {
 	i := countBefore(n.processes, at+1)
 	if i == 0 || !n.processes[i-1].HasStart {

@@ -140,13 +140,12 @@ func (p *Partition) doubtAt(at Time) *Interval {
 	return firstOverlap(p.doubts, Interval{From: at, To: at})
 }
 
-// doubtsBefore returns, sorted by their start, the doubts that lead up to the outage o, in the
-// partitions that it affects. The outage may have begun with them, and what looks like its cause
-// may be the operator's reaction to it.
+// doubtsBefore returns the doubts (see the top of this file) that directly precede the outage o in the
+// partitions that it affects, sorted by their start. The outage may have begun at the start of a doubt,
+// and what looks like its cause may be the operator's reaction to it.
 //
-// The result is empty for a failover or a quick restart: a brief outage with a known end, if the
-// input has the logs of the nodes that began it, or all logs since the doubt. These would show a
-// lasting fault.
+// The result is empty if o is brief, has a known end, and the input has enough logs to rule out a longer
+// fault. These are the logs of the nodes whose failure caused o, or all logs since the doubt began.
 func (t *Timeline) doubtsBefore(o *loggedOutage) (doubts outage) {
 	hasLog := func(d Downtime) bool {
 		return slices.ContainsFunc(t.Nodes, func(n Node) bool { return n.ID == d.node && n.HasLog })

@@ -252,7 +252,7 @@ func (pa *partitionAnalyzer) addLeaderOutages(partition *Partition, leader, next
 	for _, unlogged := range leader.Interval.within(leader.unloggedTimes()) {
 		partition.addUnknown(unlogged)
 	}
-	// The witness of a crash may be among the missing logs. The crash is then as early as the last
+	// The log that shows a crash may be missing. The crash may then be as early as the last
 	// line.
 	if later := startingBetween(leader.Downtimes, leader.From, endOfTime); len(later) > 0 && later[0].lastAlive != 0 {
 		silence := Interval{From: later[0].lastAlive, To: min(later[0].From, leader.end())}

@@ -313,8 +313,8 @@ func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 	return s
 }
 
-// follows reports whether the input shows that the incident i began after earlier did: i had not
-// begun when earlier was first seen, or had certainly begun.
+// follows reports whether the input proves that the incident i began after the incident earlier: the
+// earliest possible start of i is not before the time by which earlier had certainly begun.
 func (i *Incident) follows(earlier *Incident) bool {
 	begunBy := earlierKnown(earlier.seen.Earliest, earlier.Began.Latest)
 	return begunBy != 0 && begunBy <= i.Began.Earliest && i.Began != earlier.Began
