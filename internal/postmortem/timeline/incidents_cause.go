@@ -43,7 +43,7 @@ var causePhrases = map[Cause]phrase{
 
 // phrase returns the phrase for the cause of d.
 func (d *Downtime) phrase() phrase {
-	return causePhrases[d.Cause].followedBy(wording.If(d.mayHaveHung, " or hung"))
+	return causePhrases[d.Cause].followedBy(wording.If(d.mayHaveHung, " or became unresponsive"))
 }
 
 // followedBy returns p with suffix appended to both forms.

@@ -240,7 +240,7 @@ func TestEvents_PanicAtStartupIsAFailedStart(t *testing.T) {
 		want []string
 	}{
 		"the node has no id yet":  {container, []string{"22 s: " + failed}},
-		"a peer sees a later run": {append(stopped, peer...), []string{"20 s: n1 shut down on request", "22 s: " + failed, "75 s: n1 started"}},
+		"a peer sees a later run": {append(stopped, peer...), []string{"20 s: n1 shut down on request", "22 s: " + failed, "75 s: n1 was running again"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []string

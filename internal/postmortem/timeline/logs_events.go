@@ -152,8 +152,12 @@ func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	isOwnEvent := downtime.To-downtime.From > briefDowntime || downtime.To != 0 && downtime.FailedStarts > 0 ||
 		n.changesHolderIn(downtime.Interval)
 	if isOwnEvent && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
-		change := n.releaseChangeSuffix(downtime.To)
-		started := n.newEvent(downtime.To, kindStarted, "started%s", change)
+		change, verb := n.releaseChangeSuffix(downtime.To), "started"
+		// Peers see only the return. The process may have waited long for a quorum or the network.
+		if len(startingNear(n.ownMessages[serverlog.ServerStarting], downtime.To)) == 0 {
+			verb = "was running again"
+		}
+		started := n.newEvent(downtime.To, kindStarted, "%s%s", verb, change)
 		if change != "" {
 			started.upgradedAt = downtime.To
 		}

@@ -72,7 +72,8 @@ type nodeLog struct {
 	clockLead                 Time // how far the node's clock was ahead of its peers
 	clockLeadSince            Time // the start of the log file in which clockLead was found
 	lines, warnings           int
-	hasSubsecondTimes         bool // timestamps have fractions of a second
+	lostFiles                 []Interval // see recordLostFiles
+	hasSubsecondTimes         bool       // timestamps have fractions of a second
 }
 
 // maxNodes limits the nodes of a timeline, because each message may be compared with each node.

@@ -20,9 +20,11 @@ func New(logs []*serverlog.Log) *Timeline { return newTimeline(logs, Series{}, s
 // was replaced.
 func newTimeline(logs []*serverlog.Log, series Series, others succession) *Timeline {
 	duplicated := serverlog.DuplicatedNode(logs)
-	logs = serverlog.Merge(logs)
+	files := logs
+	logs = serverlog.Merge(files)
 	serverlog.AssignOnlyNode(logs, series.onlyNode())
 	index := indexLogs(logs)
+	index.recordLostFiles(files, logs)
 	history := readHistory(series, others.replacements, index)
 	if series.PathOf != nil && history.summary.Checked > 0 {
 		history.captured.newestPath = series.PathOf(history.summary.Newest)

@@ -15,6 +15,7 @@ type coverage struct {
 	allLogsSince   Time       // from this time on, every running node has a log
 	logsCoverStart bool       // the logs of all nodes cover the timeline from its start
 	lateLogsSince  Time       // when the last log to begin has begun
+	lacksFounder   bool       // the logs mention only nodes that joined an existing cluster
 	// goneBy maps each node without a log to the time by which it had left the cluster permanently, or
 	// to 0 if it may still be running.
 	goneBy map[cluster.NodeID]Time
@@ -48,7 +49,10 @@ func (ns *nodeStates) findCoverage() coverage {
 	mayBeWriter := func(n *nodeHistory) bool {
 		return c.goneBy[n.ID] != 0 && ns.logs.unidentified.until <= c.goneBy[n.ID]+episodeGap
 	}
-	if ns.logs.unidentified.count > 0 && !slices.ContainsFunc(ns.sortedNodes, mayBeWriter) {
+	// The node that provisions a cluster begins with generation 2. If each node began with generation
+	// 1, they all joined the cluster of nodes that no log mentions.
+	c.lacksFounder = c.lateLogsSince == 0 && len(c.goneBy) == 0 && len(ns.nodes) > 0 && ns.nodes[1] == nil
+	if c.lacksFounder || ns.logs.unidentified.count > 0 && !slices.ContainsFunc(ns.sortedNodes, mayBeWriter) {
 		c.lateLogsSince = endOfTime
 	}
 	if c.lateLogsSince != 0 {
@@ -144,7 +148,7 @@ func (ns *nodeStates) findLogGaps(downtimes []Downtime) []Interval {
 	}
 	var all []Interval
 	for _, n := range ns.sortedNodes {
-		n.logGaps = sortAndMerge(append(n.logGaps, n.gapsBetweenProcesses()...))
+		n.logGaps = sortAndMerge(slices.Concat(n.logGaps, n.lostFiles, n.gapsBetweenProcesses()))
 		all = append(all, n.logGaps...)
 	}
 	return sortAndMerge(all)

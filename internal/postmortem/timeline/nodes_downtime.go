@@ -37,7 +37,7 @@ type Downtime struct {
 	// downtime may have ended at any earlier time.
 	runningBy Time
 	// mayHaveHung is true for a crash after which the node's connections stayed open until they timed
-	// out. Its host may have lost power, or the process may have hung until it was killed.
+	// out. Its host may have lost power, or the process may have hung or been isolated until it ended.
 	mayHaveHung bool
 	// exit is why the process ended whose end began the downtime. firstStart and lastStart are why the
 	// first and the last failed start with a known reason did.
@@ -610,6 +610,10 @@ func (ns *nodeStates) classifyDeath(died message, observer, peer *nodeHistory, r
 	isIsolated := func(m message) bool { return ns.node(m.Process.Node.ID).isolationFrom(1, at) != nil }
 	switch {
 	case 2*agreeing <= observers: // no majority
+		// If the peer has left no trace since, it may have crashed, and the other logs lack that.
+		if peer.HasLog && running == nil && len(returns) == 0 && !ns.hasLostMostPeers(observer, at) {
+			ns.requireInAllLogs(died)
+		}
 		return ""
 	case observers > 0 && len(declarations) > 0 && lists.All(declarations, isIsolated): // these declare every peer dead
 		return ""

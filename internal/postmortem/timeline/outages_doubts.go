@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/base/lists"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // With a server log missing, the state of most partitions is unknown most of the time. That alone
@@ -29,6 +30,13 @@ func (cv *clusterView) findFailingWrites() []Interval {
 		}
 	}
 	return longerThanBrief(spans)
+}
+
+// findFailingProcessors returns the times in which a partition processor was failing.
+func (cv *clusterView) findFailingProcessors() []Interval {
+	return lists.Map(cv.logs.byKind[serverlog.ProcessorFailed], func(m message) Interval {
+		return Interval{From: m.Time, To: m.LastTime + timeTolerance}
+	})
 }
 
 // longerThanBrief merges spans in place, and returns the results that are longer than

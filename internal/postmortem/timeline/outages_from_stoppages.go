@@ -411,9 +411,13 @@ func (pa *partitionAnalyzer) untilRecovery(s stoppage, from Time, messages []mes
 	}
 	end := min(served, pa.logs.to)
 	explained := partitionDelays(firstMessagesBetween(messages, s.To, end+1), end, briefDowntime)
+	// The election may be missing from a log that ends before the others.
+	mayLackElection := span.To == 0 && firstOverlap(sortAndMerge(explained), Interval{From: end}) == nil &&
+		pa.mayHideLeader(Interval{From: s.To, To: end}, nil)
 	explained = sortAndMerge(append(explained, Interval{To: s.To + maxRecoveryTime}))
 	mayKeepLeader := s.isTotalBy(Isolated) // an isolated leader resumes without a message
-	if mayKeepLeader || min(cutOff, explained[0].To) < end || !pa.wouldLogElections(Interval{From: s.To, To: span.To}) {
+	if mayKeepLeader || mayLackElection || min(cutOff, explained[0].To) < end ||
+		!pa.wouldLogElections(Interval{From: s.To, To: span.To}) {
 		span.To, span.endsBy, span.AtLeast = s.To, served, true
 	}
 	return span

@@ -110,7 +110,7 @@ func (cv *clusterView) analyzePartitions(
 	for _, id := range pa.ids {
 		partitions = append(partitions, pa.analyzePartition(id))
 	}
-	disturbances := cv.findDisturbances(slices.Concat(quorumDoubts, failingWrites), partitions)
+	disturbances := cv.findDisturbances(slices.Concat(quorumDoubts, failingWrites, cv.findFailingProcessors()), partitions)
 	for i := range partitions {
 		pa.applyDoubts(&partitions[i], disturbances)
 	}
@@ -210,6 +210,9 @@ func (pa *partitionAnalyzer) markLowerBounds(partition *Partition, leaderships [
 		wasUnknown := lacksEarlierLogs && !hadLoggedLeader || firstOverlap(partition.Unknown, justBefore) != nil
 		if outage.mayBeRecovery && wasUnknown {
 			outage.AtLeast, outage.followsUnknown = true, true
+		}
+		if i > 0 && outage.From < min(partition.Outages[i-1].endsBy, partition.Outages[i-1].To+briefDowntime) {
+			outage.AtLeast = outage.AtLeast || wasUnknown // it may continue the previous outage
 		}
 	}
 }
@@ -323,6 +326,9 @@ func (pa *partitionAnalyzer) addLogOutages(
 		case isReconfiguration && entry.Duration > slowReconfiguration:
 			span := waitForSegment.outage(entry.LastTime-entry.Duration, entry.LastTime)
 			span.mayBeRecovery = true
+			if caughtUp := caughtUpTime(messages, entry); caughtUp > span.To+timeTolerance {
+				span.endsBy, span.AtLeast = caughtUp, true
+			}
 			partition.Outages = append(partition.Outages, span)
 		}
 	}

@@ -91,7 +91,7 @@ var (
 var stepsOfEvents = map[string][]string{
 	"→ read-only": {"read-only", "enabled"}, "→ disabled": {"disabled", "disabled-again"},
 	"removed from": {"removed"}, "shut down": {"stopped"}, "came back": {"started"}, "started": {"started"},
-	"went down": {"killed", "killed-again"}, "crashed": {"killed", "killed-again"},
+	"went down": {"killed", "killed-again"}, "crashed": {"killed", "killed-again"}, "running again": {"started"},
 	"unreachable": {"killed", "killed-again"}, "no spare": {"started"}, "sealed as empty": {"started"},
 }
 

@@ -1433,7 +1433,7 @@
 # Partitions 0, 2, 4 and 5 failed for 57 to 59 s. The server log of n4 was not saved.
 - run: timeline outages/two-nodes-frozen-then-killed.tar.zst
   exit: [0]
-  says: ['starting at 18:59:55\. N3 and N4 crashed or hung', '18:59:55 N3, N4 crashed or hung']
+  says: ['starting at 18:59:55\. N3 and N4 crashed or became unresponsive', '18:59:55 N3, N4 crashed or became unresponsive']
 
 # Restate 1.8.1: all nodes were killed at 18:57:32, and no partition served for 65 s. n1 started at
 # 18:57:52, and n2 at 18:58:27. From 18:59:27, the nodes were stopped one by one, 8 s apart.
