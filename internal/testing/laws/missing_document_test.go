@@ -2,6 +2,9 @@ package laws_test
 
 import (
 	"maps"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -9,6 +12,8 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/sweep"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 // A real export loses one of its two documents. Nothing else has changed, so no comparison with the
@@ -41,6 +46,34 @@ func TestComparisons_MissingDocumentIsNoChange(t *testing.T) {
 					if d := golden.CompareResults(pair[0], pair[1], nil); d.HasChanges() {
 						t.Errorf("%s: %s is %s in the %s export, and golden check says: %s", whole.name, document, damage, order, d.Summary())
 					}
+				}
+			}
+		}
+	}
+}
+
+// Without nodes_config, a full capture has its nodes from an SQL table, which omits the state of each
+// role that a node lacks. No comparison may take that for a change of state.
+func TestComparisons_OmittedStateIsNoChange(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{
+		"admin-and-ingress-node-down-after-split", "listed-node-lacks-the-metadata-role", "log-server-left-without-roles/two-left",
+	} {
+		dir := testcapture.Extract(t, testpath.Captures("layouts/"+name+".tar.gz"))
+		whole := check(testcapture.FindAll(t, dir)[0])
+		if err := os.Remove(filepath.Join(dir, "capture", "metadata", "nodes_config.json")); err != nil {
+			t.Fatal(err)
+		}
+		stored, cached := statediff.StateOf(&whole.Result), statediff.StateOf(&check(testcapture.FindAll(t, dir)[0]).Result)
+		for order, d := range map[string]*statediff.Difference{"later": statediff.Compare(stored, cached), "earlier": statediff.Compare(cached, stored)} {
+			for _, event := range d.Events {
+				if event.Kind == analyze.NodeEntity {
+					t.Errorf("%s: the %s capture lacks nodes_config, and diff says: %s", name, order, event.Description)
+				}
+			}
+			for _, fact := range d.NoLongerCaptured {
+				if strings.HasPrefix(fact, string(analyze.NodeEntity)) { // an older golden file would no longer match
+					t.Errorf("%s: the %s capture lacks nodes_config, and diff misses %q", name, order, fact)
 				}
 			}
 		}
