@@ -30,12 +30,14 @@ func (g grouper) title(findings []*lint.Finding) string {
 	first := findings[0]
 	byPlural := lists.GroupBy(findings, g.pluralOf)
 	isUnmergedElement := func(f *lint.Finding) bool { return f.Affected.IsZero() && isNamedByElements(f) }
+	// "Also affected" would extend the claim of the first finding to subjects of which others make another.
+	wouldMixClaims := len(findings) > maxJoinedTitles && lists.All(findings, func(f *lint.Finding) bool { return g.pluralOf(f) != "" })
 	switch {
 	case len(findings) == 1:
 		return first.Title
 	case g.pluralOf(first) != "" && len(byPlural) == 1:
 		return wording.Capitalize(formatSubjects(findings)) + " " + g.pluralOf(first)
-	case (isNamedByElements(first) || first.IsAboutMember()) && len(byPlural) > 1 && len(byPlural) <= maxJoinedTitles:
+	case (isNamedByElements(first) || first.IsAboutMember() || wouldMixClaims) && len(byPlural) > 1 && len(byPlural) <= maxJoinedTitles:
 		return strings.Join(lists.Map(byPlural, g.title), ". ")
 	case len(findings) > maxJoinedTitles || slices.ContainsFunc(findings, isUnmergedElement):
 		return titleWithOthers(findings)
