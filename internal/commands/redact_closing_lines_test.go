@@ -31,6 +31,7 @@ var surroundings = map[string]surrounding{
 	"prompt":                  {after: "me@acme:~$ "},
 	"prompt in brackets":      {after: "[me@acme ~]$ "},
 	"Debian's prompt":         {before: debianPrompt + "restatectl metadata get\r\n", after: debianPrompt},
+	"Git Bash's prompt":       {before: "me@acme MINGW64 ~\n$ restatectl metadata get\n", after: "\nme@acme MINGW64 ~\n$ "},
 	"prompt that reads true":  {after: "truenas-acme:~$ "},
 	"prompt that reads null":  {after: "nullacme:~$ "},
 	"prompt with a time":      {after: "[12:00:01] acme $ exit\n"},

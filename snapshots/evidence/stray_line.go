@@ -18,6 +18,9 @@ var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+
 	`(?:Shared c|C)onnection to \S+ closed\.|Killed by signal 1\.|` +
 	`Cannot perform start session: EOF|Exiting session with sessionId: \S+|exit|logout|Script done on .*|text|\[)$`)
 
+// upperPromptPattern matches the first of the two lines of Git Bash's prompt.
+var upperPromptPattern = text.LazyRegexp(`^\S+@\S+ (?:MINGW(?:32|64)|MSYS|UCRT64|CLANG(?:ARM)?64) [~/][^:]*$`)
+
 // lastPromptPattern matches the last prompt of any shell, by the character in which it ends.
 var lastPromptPattern = text.LazyRegexp(`^(?:[^<:]|:\S)*[$#%>❯➜](?: ?exit)?$`)
 
@@ -47,7 +50,8 @@ func FirstStrayLine(output []byte) string {
 		line, output, _ = bytes.Cut(output, []byte("\n"))
 		plain := text.Truncate(string(bytes.TrimSpace(line)), 1<<10)
 		typed, hasPrompt := pasted.CutPrompt(plain)
-		isPrompt := hasPrompt && commandPattern().MatchString(typed) || lastPromptPattern().MatchString(plain)
+		isPrompt := hasPrompt && commandPattern().MatchString(typed) || lastPromptPattern().MatchString(plain) ||
+			upperPromptPattern().MatchString(plain)
 		if !isPrompt && !closingLinePattern().MatchString(plain) {
 			return plain
 		}
