@@ -65,6 +65,15 @@ func (m *model) logsTooLongToTrim() []cluster.LogID {
 	return long
 }
 
+// LogsWhoseTrimMayPanic returns the logs for which trimsAreOff forbids a stop of the given nodes. The
+// stop of a node that is already down causes no new segment.
+func LogsWhoseTrimMayPanic(status *health.Status, stopped ...cluster.NodeID) []cluster.LogID {
+	if captured := capturedModel(status); status.IsAssessed() && !lists.All(stopped, captured.isDown) && captured.mayPanicInTrim() {
+		return captured.logsTooLongToTrim()
+	}
+	return nil
+}
+
 // AwaitsNewerRelease reports whether list contains a trim that no plan prints until the cluster of
 // status has been upgraded.
 func AwaitsNewerRelease(status *health.Status, list actions.List) bool {

@@ -53,6 +53,26 @@ func TestTrimsAreOff_Decisions(t *testing.T) {
 	})
 }
 
+func TestLogsWhoseTrimMayPanic_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name  string
+		facts given.Fact
+		want  int
+	}{
+		{"a long log", given.LongLog, 1},
+		{"a short log", given.All(), 0},
+		{"the release can trim it", given.All(given.LongLog, given.Release("1.8.1")), 0},
+		{"no worker trims", given.All(given.LongLog, given.Setting(evidence.SettingDurabilityMode, "none")), 0},
+		{"the node is already down", given.All(given.LongLog, given.Down(5)), 0},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got := LogsWhoseTrimMayPanic(health.Assess(given.Cluster(t, row.facts)), 5); len(got) != row.want {
+				t.Errorf("LogsWhoseTrimMayPanic(N5) = %v, want %d logs", got, row.want)
+			}
+		})
+	}
+}
+
 func TestNewPlan_WithholdsEveryTrimOfLongLog(t *testing.T) {
 	for _, kind := range []actions.Kind{actions.TrimLogs, actions.SnapshotForStandIn, actions.CompactStorage} {
 		t.Run(string(kind), func(t *testing.T) {

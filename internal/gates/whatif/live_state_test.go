@@ -10,6 +10,7 @@ import (
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 func drained(ids ...int) given.Fact {
@@ -52,6 +53,28 @@ func TestGates_LiveState_Decisions(t *testing.T) {
 			}
 			if got, reason := removal.Decide(); got != row.want {
 				t.Errorf("the answer on a removal is %s (%s), want %s", got, reason, row.want)
+			}
+		})
+	}
+}
+
+// A stop gives a log a new segment, and before Restate 1.8.1, the trim of a long log then panics.
+func TestNewWhatIf_LongLog_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want health.Answer
+	}{
+		"the workers trim":        {nil, health.Undecided},
+		"no worker trims":         {given.Setting(evidence.SettingDurabilityMode, "none"), health.Yes},
+		"the release can trim it": {given.Release("1.8.1"), health.Yes},
+	} {
+		t.Run(name, func(t *testing.T) {
+			stop, err := NewWhatIf("", given.Cluster(t, drained(5), given.LongLog, row.fact), invariant.IdleRules(), []string{"N5"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if stop.Answer != row.want {
+				t.Errorf("the answer is %s (%s), want %s", stop.Answer, stop.Obstacle, row.want)
 			}
 		})
 	}
