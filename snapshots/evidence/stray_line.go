@@ -18,15 +18,19 @@ var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+
 	`(?:Shared c|C)onnection to \S+ closed\.|Killed by signal 1\.|` +
 	`Cannot perform start session: EOF|Exiting session with sessionId: \S+|exit|logout|Script done on .*|text|\[)$`)
 
-// upperPromptPattern matches the first of the two lines of Git Bash's prompt.
-var upperPromptPattern = text.LazyRegexp(`^\S+@\S+ (?:MINGW(?:32|64)|MSYS|UCRT64|CLANG(?:ARM)?64) [~/][^:]*$`)
+// upperPromptPattern matches the upper lines of the prompts of Git Bash, MSYS2, Cygwin and Kali, and the
+// name of a Python environment.
+var upperPromptPattern = text.LazyRegexp(`^(?:\([\w.-]+\)|[^:@]+@[\w.-]+ (?:[A-Z\d]+ )?[~/][^:]*|┌──.*\])$`)
 
-// lastPromptPattern matches the last prompt of any shell, by the character in which it ends.
-var lastPromptPattern = text.LazyRegexp(`^(?:[^<:]|:\S)*[$#%>❯➜](?: ?exit)?$`)
+// lastPromptPattern matches the last prompt of any shell, by the character in which it ends, and that of
+// oh-my-zsh.
+var lastPromptPattern = text.LazyRegexp(`^(?:(?:[^<:]|:\S)*[$#%>❯➜]|➜  \S+(?: git:\(\S+\))?(?: ✗)?)(?: ?exit)?$`)
 
-// commandPattern matches the beginning of a command. Other text after a prompt is output: a saved prompt
-// does not end its line, so the error of the next export is appended to it.
-var commandPattern = text.LazyRegexp(`^ *(?:[a-z./~][^\s:]*(?: |$)|[A-Z_]+=)`)
+// commandPattern matches a call of an export tool, or a command that prints nothing. Any other text after
+// a prompt may be output: a saved prompt does not end its line, so the error of the next export is
+// appended to it, and many errors begin like a command.
+var commandPattern = text.LazyRegexp(`(?:^|[ /])(?:restatectl|etcdctl|restate-lint)(?:\.exe)? +(?:-|metadata |sql |get |status|check )|` +
+	`^ *(?:(?:exit|logout|clear)$|(?:cd|export|unset) [^:]*$|[A-Z_]+=\S*$)`)
 
 // FirstStrayLine returns the first line of output that is neither JSON, nor a shell prompt, nor the
 // closing line of a known tool, or "" if there is none. A bare number does not count as JSON, because it
