@@ -131,7 +131,7 @@ func (cv *clusterView) collectCaveats(logs []*serverlog.Log, span Window) []cave
 			"has no server log in the input, but was", "have no server logs in the input, but were"),
 			" gone by ", formatTimeIn(span, caveats.goneBy), ": earlier outages may be missing.")
 	}
-	if cv.logs.unidentified.count == 0 && cv.lacksFounder {
+	if cv.logs.unidentified.count == 0 && cv.hasOnlyJoiners {
 		add("The server logs mention only nodes that joined an existing cluster", mayMiss)
 	}
 	if cv.logs.droppedBefore != 0 {

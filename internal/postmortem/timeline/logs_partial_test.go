@@ -58,6 +58,9 @@ func TestNew_PartialLogsClaimLess(t *testing.T) {
 // The new leaders added their segments by 01:50:37, but did not serve before 01:52:05.
 func TestNew_NewSegmentEndsNoOutageBeforeTheCatchUp(t *testing.T) {
 	got := buildWithout(t, "server-logs/stories/slow-start-1.6.2.tar.gz", losing("n1", "01:50:24", ""))
+	if len(got.Incidents) == 0 {
+		t.Error("the timeline has no incident, want one for the slow start")
+	}
 	for _, i := range got.Incidents {
 		if end := i.Ended.Latest.UTC().Format(seconds); end > "50:14" && end < "52:05" {
 			t.Errorf("the incident %q has ended by %s, want no end before 52:05", i.Title, end)
@@ -76,6 +79,8 @@ func TestNew_LostRotatedFile_Decisions(t *testing.T) {
 		{".log.2", ".log.1", ".log", false},
 		{".log.2", "", ".log", true},
 		{".log.11", "", ".log.9", true},
+		{".log.1", ".log.2", ".log", false}, // the numbers rise
+		{".log.1", "", ".log.3", true},
 		{".log.1", "", ".log", false}, // the names do not show the loss
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {

@@ -10,28 +10,70 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// rotatedName splits the names that logrotate gives to one log: n1.log, n1.log.1 and n1.log.2.gz.
-var rotatedName = text.LazyRegexp(`(?s)^(.*?)(?:\.(\d{1,3}))?(?:\.gz|\.zst)?$`)
+var rotatedNamePattern = text.LazyRegexp(`(?s)^(.*?)(?:\.(\d{1,3}))?(?:\.gz|\.zst)?$`)
 
-// recordLostFiles records in nodeLog.lostFiles the time between two rotated files whose numbers
-// show that a file between them is missing. merged is the result of serverlog.Merge for files.
+// splitRotatedName returns "n1.log" and 2 for n1.log.2.gz. The number of n1.log itself is 0.
+func splitRotatedName(name text.Untrusted) (current string, number int) {
+	parts := rotatedNamePattern().FindStringSubmatch(string(name))
+	number, _ = strconv.Atoi(parts[2])
+	return parts[1], number
+}
+
+// A rotation identifies the files into which one log was rotated.
+type rotation struct{ folder, labels, current string }
+
+func rotationOf(l *serverlog.Log) rotation {
+	current, _ := splitRotatedName(l.Source.Name)
+	return rotation{l.Folder, l.Labels, current}
+}
+
+// server identifies the writer of r, which may have further files, such as for standard error.
+func (r rotation) server() rotation {
+	return rotation{r.folder, r.labels, serverlog.ServerPath(r.current)}
+}
+
+// recordLostFiles sets nodeLog.lostFiles. merged is the result of serverlog.Merge for files.
 func (ix *logIndex) recordLostFiles(files, merged []*serverlog.Log) {
-	parts := func(l *serverlog.Log) []string { return rotatedName().FindStringSubmatch(string(l.Source.Name)) }
-	number := func(l *serverlog.Log) int { n, _ := strconv.Atoi(parts(l)[2]); return n }
-	series := func(l *serverlog.Log) [3]string { return [3]string{l.Folder, l.Labels, parts(l)[1]} }
-	server := func(l *serverlog.Log) string { return l.Folder + l.Labels + serverlog.ServerPath(parts(l)[0]) }
-	for _, same := range lists.GroupBy(files, series) {
-		slices.SortFunc(same, func(a, b *serverlog.Log) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
-		for i, next := range same[1:] {
-			// An empty file yields no log. That is normal for standard error, and while a server is down.
-			mayFollowEmpty := next.IsStderrOnly() || len(next.Messages) > 0 && next.Messages[0].Kind == serverlog.ServerStarting
-			if number(same[i]) <= number(next)+1 || next.FirstTime <= same[i].LastTime || mayFollowEmpty {
-				continue
-			}
-			for _, log := range lists.Filter(merged, func(l *serverlog.Log) bool { return server(l) == server(next) }) {
-				n, lead := ix.node(log.NodeID()), log.ClockLead
-				n.lostFiles = append(n.lostFiles, Interval{From: same[i].LastTime - lead, To: next.FirstTime - lead})
+	for _, rotated := range lists.GroupBy(files, rotationOf) {
+		gaps, own := findLostFiles(rotated), rotationOf(rotated[0])
+		if gaps == nil {
+			continue
+		}
+		writers := lists.Filter(merged, func(l *serverlog.Log) bool { return rotationOf(l) == own })
+		if len(writers) == 0 {
+			writers = lists.Filter(merged, func(l *serverlog.Log) bool { return rotationOf(l).server() == own.server() })
+		}
+		for _, log := range writers {
+			n := ix.node(log.NodeID())
+			for _, gap := range gaps {
+				n.lostFiles = append(n.lostFiles, Interval{From: gap.From - log.ClockLead, To: gap.To - log.ClockLead})
 			}
 		}
 	}
+}
+
+// findLostFiles sorts the files of one rotation by time, and returns the times between two of them
+// whose numbers skip a file that the input lacks.
+func findLostFiles(files []*serverlog.Log) (gaps []Interval) {
+	slices.SortFunc(files, func(a, b *serverlog.Log) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
+	numbers := lists.Map(files, func(l *serverlog.Log) int { _, n := splitRotatedName(l.Source.Name); return n })
+	// Most programs give the oldest file the highest number. If the numbers rise instead, they do not
+	// show what precedes the current file.
+	countsUp := len(files) > 2 && numbers[0] < numbers[1]
+	for i, next := range files[1:] {
+		// Standard error is mostly empty, and so is the log of a server that is down. Such files are often deleted.
+		mayFollowEmpty := next.IsStderrOnly() || len(next.Messages) > 0 && next.Messages[0].Kind == serverlog.ServerStarting
+		if mayFollowEmpty || countsUp && numbers[i+1] == 0 || next.FirstTime <= files[i].LastTime {
+			continue
+		}
+		low, high := min(numbers[i], numbers[i+1]), max(numbers[i], numbers[i+1])
+		isBetween := func(name text.Untrusted) bool {
+			current, n := splitRotatedName(name)
+			return low < n && n < high && current == rotationOf(next).current
+		}
+		if high-low > 1 && high-low-1 > len(lists.Filter(next.SkippedFiles, isBetween)) {
+			gaps = append(gaps, Interval{From: files[i].LastTime, To: next.FirstTime})
+		}
+	}
+	return gaps
 }

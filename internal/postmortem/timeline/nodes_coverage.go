@@ -15,7 +15,7 @@ type coverage struct {
 	allLogsSince   Time       // from this time on, every running node has a log
 	logsCoverStart bool       // the logs of all nodes cover the timeline from its start
 	lateLogsSince  Time       // when the last log to begin has begun
-	lacksFounder   bool       // the logs mention only nodes that joined an existing cluster
+	hasOnlyJoiners bool       // the logs mention only nodes that joined an existing cluster
 	// goneBy maps each node without a log to the time by which it had left the cluster permanently, or
 	// to 0 if it may still be running.
 	goneBy map[cluster.NodeID]Time
@@ -49,10 +49,10 @@ func (ns *nodeStates) findCoverage() coverage {
 	mayBeWriter := func(n *nodeHistory) bool {
 		return c.goneBy[n.ID] != 0 && ns.logs.unidentified.until <= c.goneBy[n.ID]+episodeGap
 	}
-	// The node that provisions a cluster begins with generation 2. If each node began with generation
-	// 1, they all joined the cluster of nodes that no log mentions.
-	c.lacksFounder = c.lateLogsSince == 0 && len(c.goneBy) == 0 && len(ns.nodes) > 0 && ns.nodes[1] == nil
-	if c.lacksFounder || ns.logs.unidentified.count > 0 && !slices.ContainsFunc(ns.sortedNodes, mayBeWriter) {
+	// lateLogsSince is 0 if each log begins with generation 1. The node that provisions a cluster is
+	// usually N1, and else begins with generation 2. So some node that no log mentions has provisioned it.
+	c.hasOnlyJoiners = c.lateLogsSince == 0 && len(c.goneBy) == 0 && len(ns.nodes) > 0 && ns.nodes[1] == nil
+	if c.hasOnlyJoiners || ns.logs.unidentified.count > 0 && !slices.ContainsFunc(ns.sortedNodes, mayBeWriter) {
 		c.lateLogsSince = endOfTime
 	}
 	if c.lateLogsSince != 0 {

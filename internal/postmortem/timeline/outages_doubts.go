@@ -34,7 +34,8 @@ func (cv *clusterView) findFailingWrites() []Interval {
 
 // findFailingProcessors returns the times in which a partition processor was failing.
 func (cv *clusterView) findFailingProcessors() []Interval {
-	return lists.Map(cv.logs.byKind[serverlog.ProcessorFailed], func(m message) Interval {
+	isFailure := func(m message) bool { return m.Reason != serverlog.ReasonFastForward }
+	return lists.Map(lists.Filter(cv.logs.byKind[serverlog.ProcessorFailed], isFailure), func(m message) Interval {
 		return Interval{From: m.Time, To: m.LastTime + timeTolerance}
 	})
 }

@@ -17,6 +17,9 @@ type Log struct {
 	Source *text.Source
 	// Folder distinguishes files with the same name. It is never shown.
 	Folder string
+	// SkippedFiles are the files beside Source that are named like logs, but have no message. One may be
+	// a rotated file of an idle server. They are named in the same way as Source.
+	SkippedFiles []text.Untrusted
 	// Labels are the space-separated names that a log collector attached to the server, such as its
 	// host and container. It is empty if there are none.
 	Labels string
