@@ -58,6 +58,17 @@ func TestMayHaveDocument_PrefersListToFacts(t *testing.T) {
 	}
 }
 
+// An SQL table omits the storage state of a node without the log-server role.
+func TestReplacedNodes_NeedsNodesetIfStorageStateIsUnknown(t *testing.T) {
+	was, renamed := fact("node N2", "name", "a"), fact("node N2", "name", "b")
+	member, other := chainState(t, nil, segmentOn(5, 50, 1, 2)), chainState(t, nil, segmentOn(5, 50, 1))
+	summarize := func(d *Difference) []string { return lists.Map(d.ReplacedNodes, cluster.NodeID.String) }
+	runComparisons(t, summarize, []comparisonTest{
+		{"in a nodeset", edits{member, was}, edits{member, renamed}, "N2"},
+		{"in no nodeset", edits{other, was}, edits{other, renamed}, ""},
+	})
+}
+
 // A partly accepted golden file can record that the member N2 is absent, without the error.
 func TestReplacedNodes_FindsReturnedIDWithoutItsError(t *testing.T) {
 	recorded := func(state *State) { state.Members.Generations = map[cluster.NodeID]uint32{2: 1} }
