@@ -30,7 +30,7 @@ func (g grouper) title(findings []*lint.Finding) string {
 	first := findings[0]
 	byPlural := lists.GroupBy(findings, g.pluralOf)
 	isUnmergedElement := func(f *lint.Finding) bool { return f.Affected.IsZero() && isNamedByElements(f) }
-	// "Also affected" would extend the claim of the first finding to subjects of which others make another.
+	// With "Also affected", the problem of the first finding would seem to be that of all.
 	wouldMixClaims := len(findings) > maxJoinedTitles && lists.All(findings, func(f *lint.Finding) bool { return g.pluralOf(f) != "" })
 	switch {
 	case len(findings) == 1:

@@ -205,7 +205,8 @@ const (
 	// StoreMayBeFull is described at Status.MayHaveFullStore. It occurs only in Decision.Causes, because
 	// the rule metadata-oversize reports the size, and knows a limit that the user has declared.
 	StoreMayBeFull Kind = "store-may-be-full"
-	// TrimMayPanic means that Logs are StopContext.LogsUnsafeToTrim. It occurs only in Decision.Causes.
+	// TrimMayPanic means that a stop can give Logs a new segment, which the workers Nodes would try to
+	// trim although their release cannot. It occurs only in Decision.Causes.
 	TrimMayPanic Kind = "trim-may-panic"
 	// LivenessUnknown means that the capture does not show which nodes run, so every registered node
 	// is assumed to be up. Nodes is set only in Decision.Causes, to Status.AddressSharers.
@@ -444,7 +445,8 @@ var scopeKinds = []kindTraits{
 		"The log metadata is at etcd's default request limit, so a new leader may get no log segment. " +
 			"First create snapshots and trim the logs: `restate-lint check --steps` has the steps.")},
 	{kind: TrimMayPanic, topic: lint.TopicScope, sentence: say(
-		"A stop can give {log names} a new segment, whose next trim would make the leader panic.")},
+		"A stop can give {log names} a new segment, whose next trim would make the leader panic. " +
+			"First turn off the trims on {nodes}, and capture again.")},
 	{kind: AllAvailable, topic: lint.TopicScope,
 		sentence: say("All logs are writable and all partitions are available.")},
 	{kind: LivenessUnknown, topic: lint.TopicScope, onlyAsMain: true, sentence: sayLivenessUnknown},

@@ -112,9 +112,8 @@ type StopContext struct {
 	HasUnassessedError bool
 	// MayHoldLastCopies is Status.MayHoldLastCopies for the nodes.
 	MayHoldLastCopies bool
-	// LogsUnsafeToTrim are the logs whose leader would panic in a trim, once the stop has given them a new
-	// segment.
-	LogsUnsafeToTrim []cluster.LogID
+	// TrimPanic has the condition TrimMayPanic, if that applies to the stop.
+	TrimPanic []Condition
 	// NeedsLiveState is Status.NeedsLiveState for a gate. It is false for a mere prediction, such as
 	// the fault tolerance.
 	NeedsLiveState bool
@@ -272,7 +271,7 @@ const (
 	GroundIngressTimeouts    Ground = "ingress-timeouts"
 	GroundAssumedStore       Ground = "assumed-store"
 	GroundFullStore          Ground = "possibly-full-store"
-	GroundTrimPanic          Ground = "trim-panic" // StopContext.LogsUnsafeToTrim
+	GroundTrimPanic          Ground = "trim-panic"
 	GroundSharedAddress      Ground = "shared-address"
 	GroundPendingChange      Ground = "pending-change"
 	GroundUnknownValues      Ground = "unknown-values"
@@ -361,10 +360,8 @@ var stopCriteria = []criterion{
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
 	{GroundNoLiveState, Undecided, UnassessedError, func(s *proposedStop) bool { return s.HasUnassessedError }, nil},
-	{GroundTrimPanic, Undecided, UnknownAvailability, func(s *proposedStop) bool { return len(s.LogsUnsafeToTrim) > 0 },
-		func(s *proposedStop) []Reason {
-			return []Reason{{Causes: []Condition{{Kind: TrimMayPanic, Logs: s.LogsUnsafeToTrim}}}}
-		}},
+	{GroundTrimPanic, Undecided, UnknownAvailability, func(s *proposedStop) bool { return len(s.TrimPanic) > 0 },
+		func(s *proposedStop) []Reason { return []Reason{{Causes: s.TrimPanic}} }},
 	// CannotRestart tells the operator that a permanent stop is safe, so this row must come after
 	// every row that answers Undecided. Only the next two rows may follow it, because whatif does not
 	// call the permanent stop safe while one of them applies.

@@ -89,7 +89,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundAbsentNode:         {func(r *repairRestart) { r.context.IsAbsent = true }, blocks},
 		GroundNoLiveState:        {func(r *repairRestart) { r.context.NeedsLiveState = true }, blocks},
 		GroundCannotRestart:      {func(r *repairRestart) { r.context.IsUnstartable = true }, blocks},
-		GroundTrimPanic:          {func(r *repairRestart) { r.context.LogsUnsafeToTrim = []cluster.LogID{0} }, blocks},
+		GroundTrimPanic:          {func(r *repairRestart) { r.context.TrimPanic = []Condition{{Kind: TrimMayPanic}} }, blocks},
 		GroundUnobservedReplicas: {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
 		GroundIngressTimeouts: {func(r *repairRestart) {
 			r.status.Ingresses = []Ingress{{Node: 3, TimedOut: []cluster.PartitionID{0}}}

@@ -1,10 +1,11 @@
 package planner
 
 import (
+	"slices"
+
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/repair/remedies"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/base/lists"
 	"restate-lint/snapshots/cluster"
@@ -38,8 +39,12 @@ var trimsAreOff = establishedBy("No step may give a log a new segment while its 
 		if !model.mayPanicInTrim() || model.hasDone(actions.TurnOffTrims) {
 			return nil
 		}
-		return actions.List{remedies.EditOfRunningNodes(actions.TurnOffTrims, `Set worker.durability-mode = "none" in `+
-			"restate.toml on all workers. Remove it once all nodes run Restate 1.8.1 or newer.")}
+		edit := actions.TurnOffTrims.Described(`Set worker.durability-mode = "none" in restate.toml on all workers. ` +
+			"Remove it once all nodes run Restate 1.8.1 or newer.")
+		edit.Verification = message.New("The report on a new full capture no longer asks for this edit. " +
+			"A worker that has not reloaded its file needs a restart, which no gate can approve: " +
+			"a new leader may panic until all workers have the setting.")
+		return actions.List{edit}
 	})
 
 // mayPanicInTrim reports whether a worker may trim one of logsTooLongToTrim by itself.
@@ -65,13 +70,25 @@ func (m *model) logsTooLongToTrim() []cluster.LogID {
 	return long
 }
 
-// LogsWhoseTrimMayPanic returns the logs for which trimsAreOff forbids a stop of the given nodes. The
-// stop of a node that is already down causes no new segment.
-func LogsWhoseTrimMayPanic(status *health.Status, stopped ...cluster.NodeID) []cluster.LogID {
-	if captured := capturedModel(status); status.IsAssessed() && !lists.All(stopped, captured.isDown) && captured.mayPanicInTrim() {
-		return captured.logsTooLongToTrim()
+// TrimPanicAfterStop returns the condition health.TrimMayPanic if a stop of the given nodes could lead to
+// the panic that trimsAreOff prevents, and otherwise nil. Only the stop of a possible leader causes a new
+// segment. Unlike a plan, a stop starts no worker that is down, so the setting of that worker is ignored.
+func TrimPanicAfterStop(status *health.Status, stopped ...cluster.NodeID) []health.Condition {
+	captured := capturedModel(status)
+	if !status.IsAssessed() || !captured.mayPanicInTrim() {
+		return nil
 	}
-	return nil
+	data := status.Evidence().Durability
+	trimming := lists.Filter(data.Workers, func(id cluster.NodeID) bool { return !captured.isDown(id) && !data.HasTrimsOff(id) })
+	mayLead := func(id cluster.NodeID) bool {
+		node := captured.nodes().Get(id)
+		return node != nil && node.HasRole(cluster.RoleWorker) && !captured.isDown(id) &&
+			(!node.WorkerState.IsLeaving() || len(status.References().ForNodes(id).Lookup(id).CurrentReplicaOf) > 0)
+	}
+	if len(trimming) == 0 || !slices.ContainsFunc(stopped, mayLead) {
+		return nil
+	}
+	return []health.Condition{{Kind: health.TrimMayPanic, Logs: captured.logsTooLongToTrim(), Nodes: trimming}}
 }
 
 // AwaitsNewerRelease reports whether list contains a trim that no plan prints until the cluster of

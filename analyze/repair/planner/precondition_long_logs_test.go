@@ -53,7 +53,8 @@ func TestTrimsAreOff_Decisions(t *testing.T) {
 	})
 }
 
-func TestLogsWhoseTrimMayPanic_Decisions(t *testing.T) {
+func TestTrimPanicAfterStop_Decisions(t *testing.T) {
+	trimsOffExceptOnN4 := given.Reloaded(evidence.SettingDurabilityMode, "none", 1, 2, 3, 5)
 	for _, row := range []struct {
 		name  string
 		facts given.Fact
@@ -64,10 +65,14 @@ func TestLogsWhoseTrimMayPanic_Decisions(t *testing.T) {
 		{"the release can trim it", given.All(given.LongLog, given.Release("1.8.1")), 0},
 		{"no worker trims", given.All(given.LongLog, given.Setting(evidence.SettingDurabilityMode, "none")), 0},
 		{"the node is already down", given.All(given.LongLog, given.Down(5)), 0},
+		{"the node is no worker", given.All(given.LongLog, given.LacksRole(cluster.RoleWorker, 5)), 0},
+		{"the node is drained", given.All(given.LongLog, given.Worker("draining", 5)), 0},
+		{"one worker trims", given.All(given.LongLog, trimsOffExceptOnN4), 1},
+		{"that worker is down", given.All(given.LongLog, trimsOffExceptOnN4, given.Down(4)), 0},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if got := LogsWhoseTrimMayPanic(health.Assess(given.Cluster(t, row.facts)), 5); len(got) != row.want {
-				t.Errorf("LogsWhoseTrimMayPanic(N5) = %v, want %d logs", got, row.want)
+			if got := TrimPanicAfterStop(health.Assess(given.Cluster(t, row.facts)), 5); len(got) != row.want {
+				t.Errorf("TrimPanicAfterStop(N5) = %v, want %d conditions", got, row.want)
 			}
 		})
 	}

@@ -245,12 +245,12 @@ func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
-// EditOfRunningNodes returns an action of the given kind that changes a setting which running nodes
+// EditOfRunningNodes returns an action that changes a setting which running nodes
 // apply if they reload their file. Restate 1.7.12 never reloads a mounted ConfigMap, and 1.8.1 misses
 // the edit if the file is mounted by itself and the editor replaces it. A restart may be forbidden for
 // the moment, so the action leaves that decision to the gate.
-func EditOfRunningNodes(kind actions.Kind, instruction message.Template) actions.Action {
-	action := kind.Described(instruction)
+func EditOfRunningNodes(instruction message.Template) actions.Action {
+	action := actions.EditConfiguration.Described(instruction)
 	action.Verification = message.New("The report on a new full capture no longer asks for this edit. " +
 		"A node that has not reloaded its file needs a restart: ask `restate-lint whatif` first.")
 	return action

@@ -69,7 +69,7 @@ func TestNewWhatIf_LongLog_Decisions(t *testing.T) {
 		"the release can trim it": {given.Release("1.8.1"), health.Yes},
 	} {
 		t.Run(name, func(t *testing.T) {
-			stop, err := NewWhatIf("", given.Cluster(t, drained(5), given.LongLog, row.fact), invariant.IdleRules(), []string{"N5"})
+			stop, err := NewWhatIf("", given.Cluster(t, given.LongLog, row.fact), invariant.IdleRules(), []string{"N5"})
 			if err != nil {
 				t.Fatal(err)
 			}

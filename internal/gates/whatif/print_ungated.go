@@ -167,6 +167,8 @@ func describeObstacle(status *health.Status, reason health.Reason) string {
 		cause := status.DescribeLostEvidence(health.ClaimRestartable)
 		return "Get a full capture that shows the state of all nodes and replicas." +
 			wording.If(cause != "", " In this one, "+cause+".")
+	case health.GroundFullStore, health.GroundTrimPanic:
+		return status.Describe(reason.Causes[0]).String()
 	case health.GroundIngressTimeouts:
 		return "Requests through an ingress timed out during the capture. If that lasts, follow the report of `check`."
 	case health.GroundUnknownValues:
