@@ -181,6 +181,17 @@ func TestRead_IgnoresCollectorWrapping(t *testing.T) {
 	}
 }
 
+// An excerpt can begin with any part of a message, which may look like the header of a table.
+func TestRead_IgnoresRestOfEarlierMessage(t *testing.T) {
+	content := readIncidentLogs(t, "orders")["n2.log"]
+	want := readOnlyLog(t, content)
+	for _, rest := range []string{"t status [N1(S), N2(S), N3(?)]\n    loglet_id: 5_1\n", "  Sealed, retrying\n", "a\tb\n"} {
+		if diff := diffLogs(want, readOnlyLog(t, slices.Concat([]byte(rest), content))); diff != "" {
+			t.Errorf("after %q, Read() mismatch (-want +got):\n%s", rest, diff)
+		}
+	}
+}
+
 // Truncation by logrotate leaves as many NULs as the file had bytes. A crash leaves NULs in the
 // middle of a line.
 func TestRead_SkipsNULBytes(t *testing.T) {
