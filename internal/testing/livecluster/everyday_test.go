@@ -118,7 +118,7 @@ func TestCronJob_PushesGauges(t *testing.T) {
 	}))
 	script := fmt.Sprintf("export TMPDIR=%q NODE_ADDRESS=%s PUSH_URL=%s\n", t.TempDir(), op.node(1).address(), gateway.URL) +
 		extract(t, "docs/monitoring/cronjob.yaml", `(?s)- \|\n(.*?exit \$status)`)
-	for _, state := range []string{"available", "outage"} {
+	for _, state := range []string{"available", "unknown"} { // other nodes may work, for all that the job knows
 		stdout, stderr, err := op.run(script)
 		if wantErr := state != "available"; (err != nil) != wantErr {
 			t.Fatalf("%s: the job ended with the error %v, want an error: %t\n%s%s", state, err, wantErr, stdout, stderr)
@@ -130,8 +130,12 @@ func TestCronJob_PushesGauges(t *testing.T) {
 		if method != http.MethodPut {
 			t.Errorf("%s: the job pushed with %s, want PUT", state, method)
 		}
-		if want := `state="` + state + `"} 1`; !strings.Contains(body, want) {
-			t.Errorf("the pushed metrics lack %q:\n%s", want, body)
+		// The alert for an outage also fires on an unknown service beside an incomplete check.
+		complete := map[string]string{"available": "1", "unknown": "0"}[state]
+		for _, want := range []string{`_service\{.*state="` + state + `".*\} 1`, `_complete(\{.*\})? ` + complete} {
+			if !regexp.MustCompile("(?m)^restate_lint" + want).MatchString(body) {
+				t.Errorf("the pushed metrics lack %q:\n%s", want, body)
+			}
 		}
 		op.Kill(1)
 	}
