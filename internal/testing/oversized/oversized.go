@@ -93,6 +93,7 @@ var Inputs = []Input{
 	{"manifest aliases", "4 MiB", check, manifest, false,
 		join(text(compose+"a: &a ["), repeat("x,", 150), text("]\nb: ["), repeat("*a,", 150), text("]\n"))},
 	{"manifest entries", "100,000", check, manifest, false, join(text(compose+"x:\n"), repeat("- a\n", 100_000))},
+	{"manifest entries, ten times", "100,000", check, manifest, false, join(text(compose+"x:\n"), repeat("- a\n", 1_000_000))},
 	{"manifest entries in JSON", "100,000", "check pod.json", "pod.json", false, join(text(podJSON), repeat("1,", 100_000), text("1]}"))},
 	{"manifest keys", "10,000", check, manifest, false, join(text(compose), numbered("x%d: a\n", 10_000))},
 	{"manifest levels", "100", check, manifest, false, join(text(compose+"x: "), repeat("[", 100), repeat("]", 100))},

@@ -3,7 +3,6 @@ package safefile
 import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -30,8 +29,8 @@ func NumbersAsStrings(value ast.Node) ast.Node {
 // wrote would be dropped. An alias is usually an unquoted pattern, and nested ones take exponential
 // time to expand.
 func CheckYAML(text []byte) (errs []error) {
-	tokens := lexer.Tokenize(string(text) + "\n") // a tag ends only at white space
-	if limit, at := ExceededYAMLLimit(tokens); limit != "" {
+	tokens, limit, at := TokenizeYAML(string(text) + "\n") // a tag ends only at white space
+	if limit != "" {
 		return []error{limitError{&yaml.SyntaxError{Message: "exceeds the limit of " + limit, Token: at}}}
 	}
 	for _, current := range tokens {

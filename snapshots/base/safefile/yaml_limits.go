@@ -1,6 +1,9 @@
 package safefile
 
-import "github.com/goccy/go-yaml/token"
+import (
+	"github.com/goccy/go-yaml/lexer"
+	"github.com/goccy/go-yaml/token"
+)
 
 // Limits on a YAML document. The parser is quadratic in the keys of one mapping and in the number of
 // empty values, and it stores the whole path with every value.
@@ -19,9 +22,23 @@ type yamlLevel struct {
 	pathBytes int // of the keys down to its current entry
 }
 
-// ExceededYAMLLimit returns the first limit that a YAML document exceeds, such as "100 levels of
-// YAML", and the token at which it does. The limit is empty if the document is safe to parse.
-func ExceededYAMLLimit(tokens token.Tokens) (limit string, at *token.Token) {
+// TokenizeYAML returns the tokens of a YAML document if it is safe to parse. Otherwise it returns the
+// first limit that the document exceeds, such as "100 levels of YAML", and the token at which it does.
+//
+// The lexer cannot stop early, and a token takes about 400 bytes. So it gets growing parts of a large
+// document.
+func TokenizeYAML(document string) (tokens token.Tokens, limit string, at *token.Token) {
+	for size := 256 << 10; ; size *= 2 {
+		tokens = lexer.Tokenize(document[:min(size, len(document))])
+		if limit, at = exceededYAMLLimit(tokens); limit != "" {
+			return nil, limit, at
+		} else if size >= len(document) {
+			return tokens, "", nil
+		}
+	}
+}
+
+func exceededYAMLLimit(tokens token.Tokens) (limit string, at *token.Token) {
 	open := []yamlLevel{{}}
 	top := func() *yamlLevel { return &open[len(open)-1] }
 	entries, column := 0, 0 // column is where the current key or list item begins

@@ -4,12 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml/lexer"
-
 	"restate-lint/snapshots/base/safefile"
 )
 
-func TestExceededYAMLLimit(t *testing.T) {
+func TestTokenizeYAML(t *testing.T) {
 	indented := func(levels int) (text string) {
 		for i := range levels {
 			text += strings.Repeat(" ", i) + "a:\n"
@@ -33,9 +31,9 @@ func TestExceededYAMLLimit(t *testing.T) {
 		"long keys side by side":    {longKey + ": a\n" + longKey + ": b\n", ""},
 		"long keys one in the next": {longKey + ":\n- " + longKey + ": b\n", "4 KiB"},
 	} {
-		got, _ := safefile.ExceededYAMLLimit(lexer.Tokenize(test.text))
+		_, got, _ := safefile.TokenizeYAML(test.text)
 		if !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
-			t.Errorf("ExceededYAMLLimit(%s) = %q, want %q", name, got, test.want)
+			t.Errorf("TokenizeYAML(%s) = %q, want %q", name, got, test.want)
 		}
 	}
 }

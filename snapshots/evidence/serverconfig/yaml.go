@@ -9,7 +9,6 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 	"github.com/tidwall/gjson"
@@ -18,7 +17,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Limits on a manifest, beside those of safefile.ExceededYAMLLimit.
+// Limits on a manifest, beside those of safefile.TokenizeYAML.
 const (
 	maxFileSize = 4 << 20
 	maxWeight   = 4 << 20 // that the aliases of a file may add; see yamlValue.weight
@@ -142,6 +141,9 @@ func (v *yamlValue) appendJSON(out []byte) []byte {
 // parseYAML parses the YAML document file[start:end]. The error is ErrTemplate,
 // a *SyntaxError or an exceeded limit. It adds the weight of the document's aliases to aliasWeight.
 func parseYAML(file []byte, start, end int, aliasWeight *int) (root *yamlValue, err error) {
+	if len(file) > maxFileSize {
+		return nil, errTooLarge
+	}
 	document := file[start:end]
 	syntaxError := func(line int, problem string) *SyntaxError {
 		return newSyntaxError(file, bytes.Count(file[:start], []byte("\n"))+line, "not valid YAML: "+problem)
@@ -151,8 +153,8 @@ func parseYAML(file []byte, start, end int, aliasWeight *int) (root *yamlValue, 
 			root, err = nil, syntaxError(1, "the document that begins here cannot be parsed")
 		}
 	}()
-	tokens := lexer.Tokenize(strings.ReplaceAll(string(document), "\r\n", "\n"))
-	if limit, _ := safefile.ExceededYAMLLimit(tokens); limit != "" {
+	tokens, limit, _ := safefile.TokenizeYAML(strings.ReplaceAll(string(document), "\r\n", "\n"))
+	if limit != "" {
 		return nil, exceededLimit(limit)
 	}
 	parsed, err := parser.Parse(tokens, 0)
