@@ -255,15 +255,20 @@ func isDataInJSON(content []byte) bool {
 func reportsFailure(key string, value jsontext.Token, isTopLevel bool) bool {
 	switch kind := value.Kind(); {
 	case isTopLevel:
-		return errorFieldPattern().MatchString(key) || strings.EqualFold(key, "message") || strings.EqualFold(key, "msg")
+		return isErrorField(key) || strings.EqualFold(key, "message") || strings.EqualFold(key, "msg")
 	case kind == 't':
 		return key == "failed" || key == "unreachable"
 	default:
-		return (kind == '{' || kind == '"' && value.String() != "") && errorFieldPattern().MatchString(key)
+		return isErrorField(key) && (kind == '{' || kind == '"' && value.String() != "")
 	}
 }
 
-var errorFieldPattern = text.LazyRegexp(`(?i)error|stderr|exception|trace$`)
+// isErrorField is asked about most keys of a large file, for which a regular expression is too slow.
+func isErrorField(key string) bool {
+	key = strings.ToLower(key)
+	return strings.Contains(key, "error") || strings.Contains(key, "stderr") || strings.Contains(key, "exception") ||
+		strings.HasSuffix(key, "trace")
+}
 
 // prosePattern matches the beginning of prose, colored text or HTML. Neither a comment in JSON nor the
 // markup of a template begins in this way.
