@@ -40,7 +40,7 @@ func checkTrimmedWithoutSnapshot(pass *diagnosis.Pass) {
 			"regardless of snapshots."
 		switch {
 		case model.Destinations != durability.NoDestination:
-			changeMode := remedies.EditOfRunningNodes("Set worker.durability-mode to balanced, "+
+			changeMode := remedies.EditOfRunningNodes("Set worker.durability-mode to balanced, " +
 				"so that the logs are trimmed only after a snapshot covers them.")
 			finding.Actions = slices.Concat(actions.List{changeMode}, finding.Actions)
 		case len(model.Workers) == 1:

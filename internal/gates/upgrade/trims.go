@@ -53,7 +53,7 @@ func (e *evaluator) checkDefaultSnapshots(next cluster.Release) {
 		h.isBlocker = true
 		h.message += " Now, such trims can break replicas, or crash a node."
 		h.plannedActions = actions.List{remedies.EditOfRunningNodes(
-			"Set worker.durability-mode = \"none\" on all workers, which turns the trims off. Keep it until "+
+			"Set worker.durability-mode = \"none\" on all workers, which turns the trims off. Keep it until " +
 				"all workers have started with the same snapshot destination, and the logs can be trimmed."),
 			captureAgain[0],
 		}
