@@ -249,7 +249,7 @@ func (a *archive) Open(name string) (fs.File, error) {
 	node := a.nodes[name]
 	switch {
 	case node.refusal != nil:
-		return sectionFile{io.NewSectionReader(node, 0, node.Size()), nil, node}, nil
+		return sectionFile{io.NewSectionReader(node, 0, node.Size()), nil, node}, nil //nolint:nilerr // a read past the kept part returns it
 	case node.memory != nil:
 		return memFile{bytes.NewReader(node.memory), node.memory, node}, nil
 	case node.file != nil:
