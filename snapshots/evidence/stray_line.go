@@ -20,7 +20,8 @@ var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+
 
 // upperPromptPattern matches the upper lines of the prompts of Git Bash, MSYS2, Cygwin and Kali, and the
 // name of a Python environment.
-var upperPromptPattern = text.LazyRegexp(`^(?:\([\w.-]+\)|[^:@]+@[\w.-]+ (?:[A-Z\d]+ )?[~/][^:]*|┌──.*\])$`)
+var upperPromptPattern = text.LazyRegexp(`^(?:\([\w.-]+\)|┌──.*\]|` +
+	`(?:[^:@]+@[\w.-]+ (?:MINGW\d\d|MSYS|UCRT64|CLANG\w+)|(?:\([\w.-]+\) )?[\w.-]+@[\w.-]+) [~/][^:]*)$`)
 
 // lastPromptPattern matches the last prompt of any shell, by the character in which it ends, and that of
 // oh-my-zsh.

@@ -35,6 +35,7 @@ func TestFirstStrayLine(t *testing.T) {
 		"lower case":           {"me@h:~$ command terminated with exit code 1\n", "me@h:~$ command terminated with exit code 1"},
 		"tool behind prompt":   {"$ exec /bin/restatectl: exec format error\n", "$ exec /bin/restatectl: exec format error"},
 		"behind oh-my-zsh's":   {"➜  work git:(main) ✗ Error: refused\n", "➜  work git:(main) ✗ Error: refused"},
+		"like Cygwin's prompt": {"no access for me@pc /etc/restate\n", "no access for me@pc /etc/restate"},
 		"shell behind prompt":  {"$ sh: restatectl: not found\n", "$ sh: restatectl: not found"},
 		"HTML":                 {"<html>502</html>\n", "<html>502</html>"},
 		"percentage":           {"Error: the disk is at 100%\n", "Error: the disk is at 100%"},
