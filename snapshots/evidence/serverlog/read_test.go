@@ -189,6 +189,13 @@ func TestRead_IgnoresRestOfEarlierMessage(t *testing.T) {
 		if diff := diffLogs(want, readOnlyLog(t, slices.Concat([]byte(rest), content))); diff != "" {
 			t.Errorf("after %q, Read() mismatch (-want +got):\n%s", rest, diff)
 		}
+		var prefixed []byte // as by docker compose
+		for line := range strings.Lines(rest + string(content)) {
+			prefixed = append(prefixed, "n2  | "+line...)
+		}
+		if got := readOnlyLog(t, prefixed); len(got.Messages) != len(want.Messages) {
+			t.Errorf("after %q and with prefixes, Read() finds %d messages, want %d", rest, len(got.Messages), len(want.Messages))
+		}
 	}
 }
 
