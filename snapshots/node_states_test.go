@@ -217,7 +217,7 @@ func TestMembers_DescribesEachNodeOnce(t *testing.T) {
 	nodes := nodesOf(
 		&Node{ID: 1, Roles: cluster.Roles, StorageState: "read-only", Location: eu},
 		&Node{ID: 2, Roles: workerRole},
-		&Node{ID: 3, Roles: workerRole, unshown: FieldStorageState},
+		&Node{ID: 3, Roles: workerRole, omitted: FieldStorageState},
 		&Node{ID: 4},
 	)
 	want := []cluster.Member{

@@ -205,8 +205,9 @@ const (
 	// StoreMayBeFull is described at Status.MayHaveFullStore. It occurs only in Decision.Causes, because
 	// the rule metadata-oversize reports the size, and knows a limit that the user has declared.
 	StoreMayBeFull Kind = "store-may-be-full"
-	// TrimMayPanic means that a stop can give Logs a new segment, which the workers Nodes would try to
-	// trim although their release cannot. It occurs only in Decision.Causes.
+	// TrimMayPanic means that a stop can open a new segment in a log with over 2^32 records. Before
+	// Restate 1.8.1, a worker panics when it trims such a segment. Logs lists these logs, and Nodes the
+	// workers that may trim them. The kind occurs only in Decision.Causes.
 	TrimMayPanic Kind = "trim-may-panic"
 	// LivenessUnknown means that the capture does not show which nodes run, so every registered node
 	// is assumed to be up. Nodes is set only in Decision.Causes, to Status.AddressSharers.

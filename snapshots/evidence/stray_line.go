@@ -23,13 +23,13 @@ var closingLinePattern = text.LazyRegexp(`^(?:\d+ rows\. Query took \S+(?: \d\S+
 var upperPromptPattern = text.LazyRegexp(`^(?:\([\w.-]+\)|┌──.*\]|` +
 	`(?:[^:@]+@[\w.-]+ (?:MINGW\d\d|MSYS|UCRT64|CLANG\w+)|(?:\([\w.-]+\) )?[\w.-]+@[\w.-]+) [~/][^:]*)$`)
 
-// lastPromptPattern matches the last prompt of any shell, by the character in which it ends, and that of
-// oh-my-zsh.
+// lastPromptPattern matches a shell prompt with no command after it, or only "exit". Most prompts
+// are recognized by their last character, and the prompt of oh-my-zsh by its first.
 var lastPromptPattern = text.LazyRegexp(`^(?:(?:[^<:]|:\S)*[$#%>❯➜]|➜  \S+(?: git:\(\S+\))?(?: ✗)?)(?: ?exit)?$`)
 
-// commandPattern matches a call of an export tool, or a command that prints nothing. Any other text after
-// a prompt may be output: a saved prompt does not end its line, so the error of the next export is
-// appended to it, and many errors begin like a command.
+// commandPattern matches the text after a shell prompt if it is a known command: a call of an export
+// tool, or a command without output, such as cd. Other text may be an error message. A file that ends
+// in a prompt has no final newline, so the error of a later export is appended to that line.
 var commandPattern = text.LazyRegexp(`(?:^|[ /])(?:restatectl|etcdctl|restate-lint)(?:\.exe)? +(?:-|metadata |sql |get |status|check )|` +
 	`^ *(?:(?:exit|logout|clear)$|(?:cd|export|unset) [^:]*$|[A-Z_]+=\S*$)`)
 

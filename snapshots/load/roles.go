@@ -263,7 +263,8 @@ func reportsFailure(key string, value jsontext.Token, isTopLevel bool) bool {
 	}
 }
 
-// isErrorField is asked about most keys of a large file, for which a regular expression is too slow.
+// isErrorField reports whether a JSON key names an error. It is called for most keys of a large file,
+// so it uses no regular expression.
 func isErrorField(key string) bool {
 	key = strings.ToLower(key)
 	return strings.Contains(key, "error") || strings.Contains(key, "stderr") || strings.Contains(key, "exception") ||

@@ -70,9 +70,10 @@ func (m *model) logsTooLongToTrim() []cluster.LogID {
 	return long
 }
 
-// TrimPanicAfterStop returns the condition health.TrimMayPanic if a stop of the given nodes could lead to
-// the panic that trimsAreOff prevents, and otherwise nil. Only the stop of a possible leader causes a new
-// segment. Unlike a plan, a stop starts no worker that is down, so the setting of that worker is ignored.
+// TrimPanicAfterStop returns the condition health.TrimMayPanic if stopping the given nodes could
+// make a worker panic when it next trims a log, and otherwise nil. That requires a log that is too
+// long for the release, a running worker whose worker.durability-mode is not "none", and a stopped
+// node that may lead a partition, because the next leader opens a new segment.
 func TrimPanicAfterStop(status *health.Status, stopped ...cluster.NodeID) []health.Condition {
 	captured := capturedModel(status)
 	if !status.IsAssessed() || !captured.mayPanicInTrim() {

@@ -245,10 +245,10 @@ func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
-// EditOfRunningNodes returns an action that changes a setting which running nodes
-// apply if they reload their file. Restate 1.7.12 never reloads a mounted ConfigMap, and 1.8.1 misses
-// the edit if the file is mounted by itself and the editor replaces it. A restart may be forbidden for
-// the moment, so the action leaves that decision to the gate.
+// EditOfRunningNodes returns an action that changes a setting which nodes apply when they reload
+// their configuration file. A node that misses the edit needs a restart, so the action tells the
+// operator to ask whatif first. Restate 1.7.12 never reloads a mounted ConfigMap. 1.8.1 misses the
+// edit if the mount is a single file and the editor replaces that file.
 func EditOfRunningNodes(instruction message.Template) actions.Action {
 	action := actions.EditConfiguration.Described(instruction)
 	action.Verification = message.New("The report on a new full capture no longer asks for this edit. " +

@@ -27,7 +27,8 @@ func rotationOf(l *serverlog.Log) rotation {
 	return rotation{l.Folder, l.Labels, current}
 }
 
-// server identifies the writer of r, which may have further files, such as for standard error.
+// server returns r with its file name reduced to the name of the server. All rotations of one
+// server, such as n1.log and n1.err.log, give the same result.
 func (r rotation) server() rotation {
 	return rotation{r.folder, r.labels, serverlog.ServerPath(r.current)}
 }
@@ -52,8 +53,8 @@ func (ix *logIndex) recordLostFiles(files, merged []*serverlog.Log) {
 	}
 }
 
-// findLostFiles sorts the files of one rotation by time, and returns the times between two of them
-// whose numbers skip a file that the input lacks.
+// findLostFiles returns the intervals for which a rotated file of one log is missing, such as the
+// time between n1.log.3 and n1.log.1. It sorts files by time.
 func findLostFiles(files []*serverlog.Log) (gaps []Interval) {
 	slices.SortFunc(files, func(a, b *serverlog.Log) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
 	numbers := lists.Map(files, func(l *serverlog.Log) int { _, n := splitRotatedName(l.Source.Name); return n })

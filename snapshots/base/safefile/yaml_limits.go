@@ -25,8 +25,8 @@ type yamlLevel struct {
 // TokenizeYAML returns the tokens of a YAML document if it is safe to parse. Otherwise it returns the
 // first limit that the document exceeds, such as "100 levels of YAML", and the token at which it does.
 //
-// The lexer cannot stop early, and a token takes about 400 bytes. So it gets growing parts of a large
-// document.
+// The lexer cannot stop early, and a token takes about 400 bytes. A large document is therefore
+// tokenized in prefixes of doubling length, and refused at the first prefix that exceeds a limit.
 func TokenizeYAML(document string) (tokens token.Tokens, limit string, at *token.Token) {
 	for size := 256 << 10; ; size *= 2 {
 		tokens = lexer.Tokenize(document[:min(size, len(document))])
